@@ -26,7 +26,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "inaccessible" }}The exporter cannot access Corosync on {{ $labels.node }}{{ else }}Corosync on {{ $labels.node }} is not responding{{ end }}'
             description: |-
-              {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}Services that need Corosync can be stopped, blocked or unmanaged there.{{ end }}
+              {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}Services that need Corosync can be stopped, blocked or unmanaged there. Without fencing, they can keep running while another node starts them too.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -36,7 +36,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}Services that need Corosync can be stopped, blocked or unmanaged there.{{ end }}'
+            impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}Services that need Corosync can be stopped, blocked or unmanaged there. Without fencing, they can keep running while another node starts them too.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -478,7 +478,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker on {{ $labels.node }} is not responding'
             description: |-
-              The node may be unable to run or take over resources.
+              The node may be unable to run or take over resources, and can block recovery on the others.
               {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -488,7 +488,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The node may be unable to run or take over resources.
+            impact: The node may be unable to run or take over resources, and can block recovery on the others.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -738,7 +738,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "unconfirmed" }}{{ $labels.node }} is unclean, and fencing is disabled{{ else if eq $labels.variant "joining" }}{{ $labels.node }} has not finished joining{{ else }}{{ $labels.node }} is unclean and has not been fenced{{ end }}'
             description: |-
-              {{ if eq $labels.variant "joining" }}Pacemaker starts nothing on {{ $labels.node }}, and recovers nothing from it.{{ else }}Pacemaker does not recover the resources that might still run on {{ $labels.node }}.{{ end }}
+              {{ if eq $labels.variant "unconfirmed" }}Pacemaker can start the resources of {{ $labels.node }} elsewhere, although they may still run there.{{ else if eq $labels.variant "joining" }}Pacemaker starts nothing on {{ $labels.node }}, and recovery can stop on all nodes.{{ else }}Pacemaker does not recover the resources that might still run on {{ $labels.node }}.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -748,7 +748,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "joining" }}Pacemaker starts nothing on {{ $labels.node }}, and recovers nothing from it.{{ else }}Pacemaker does not recover the resources that might still run on {{ $labels.node }}.{{ end }}'
+            impact: '{{ if eq $labels.variant "unconfirmed" }}Pacemaker can start the resources of {{ $labels.node }} elsewhere, although they may still run there.{{ else if eq $labels.variant "joining" }}Pacemaker starts nothing on {{ $labels.node }}, and recovery can stop on all nodes.{{ else }}Pacemaker does not recover the resources that might still run on {{ $labels.node }}.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1103,7 +1103,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker still lists the removed node {{ $labels.node }}'
             description: |-
-              Pacemaker may try to fence it before it starts resources.
+              With fencing, Pacemaker may try to fence it before it starts resources.
               {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1113,7 +1113,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Pacemaker may try to fence it before it starts resources.
+            impact: With fencing, Pacemaker may try to fence it before it starts resources.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1129,7 +1129,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "pending" }}{{ $labels.node }} has not joined Pacemaker{{ else if eq $labels.variant "maintenance" }}{{ $labels.node }} is in maintenance{{ else if eq $labels.variant "cluster" }}The cluster is in maintenance mode{{ else if eq $labels.variant "unmanaged" }}{{ $labels.resource }} is unmanaged{{ else }}{{ $labels.node }} is in standby{{ end }}'
             description: |-
-              {{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}
+              {{ if eq $labels.variant "maintenance" }}While {{ $labels.node }} is up, Pacemaker does not monitor or recover its resources.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1139,7 +1139,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}'
+            impact: '{{ if eq $labels.variant "maintenance" }}While {{ $labels.node }} is up, Pacemaker does not monitor or recover its resources.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

@@ -35,7 +35,8 @@ export const CorosyncDown = defineCheckVariants(
     severity: 'critical',
     forSeconds: 20,
     labels: ['node'],
-    impact: 'Services that need Corosync can be stopped, blocked or unmanaged there.',
+    impact:
+      'Services that need Corosync can be stopped, blocked or unmanaged there. Without fencing, they can keep running while another node starts them too.',
     inhibitedBy: ['ProxmoxStandalone'],
     perInstance: true,
     isLikelyCause: true,

@@ -22,7 +22,8 @@ export const PacemakerDown = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
   summary: 'Pacemaker on {node} is not responding',
-  impact: 'The node may be unable to run or take over resources.',
+  impact:
+    'The node may be unable to run or take over resources, and can block recovery on the others.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   blocksRebootOf: 'all',

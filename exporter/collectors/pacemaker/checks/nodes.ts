@@ -39,12 +39,14 @@ export const PacemakerNodeUnclean = defineCheckVariants(
     },
     unconfirmed: {
       summary: '{node} is unclean, and fencing is disabled',
+      impact:
+        'Pacemaker can start the resources of {node} elsewhere, although they may still run there.',
       legacy: ['{node}', 'has not finished joining'],
     },
     joining: {
       pendingSeverity: 'info',
       summary: '{node} has not finished joining',
-      impact: 'Pacemaker starts nothing on {node}, and recovers nothing from it.',
+      impact: 'Pacemaker starts nothing on {node}, and recovery can stop on all nodes.',
       blocksRebootOf: 'others',
       legacy: ['{node}', 'has not finished joining'],
     },
@@ -58,7 +60,7 @@ export const PacemakerStaleNode = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
   summary: 'Pacemaker still lists the removed node {node}',
-  impact: 'Pacemaker may try to fence it before it starts resources.',
+  impact: 'With fencing, Pacemaker may try to fence it before it starts resources.',
   isLikelyCause: true,
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'is still listed by Pacemaker'],
@@ -117,7 +119,8 @@ export const PacemakerUnattended = defineCheckVariants(
     maintenance: {
       isPlannedWork: true,
       summary: '{node} is in maintenance',
-      impact: 'Pacemaker does not monitor or recover the resources on {node}.',
+      impact:
+        'While {node} is up, Pacemaker does not monitor or recover its resources.',
       blocksRebootOf: 'others',
       legacy: ['{node}', 'is in maintenance'],
     },

@@ -76,8 +76,8 @@ function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
 function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
   if (!state.fencingEnabled) {
     return {
-      cause: `Pacemaker is waiting for ${node} to join and report its resources`,
-      command: 'crm_mon --one-shot',
+      cause: `Pacemaker has no report of what runs on ${node}`,
+      command: wrapCommandInSsh(node, 'systemctl status pacemaker'),
     };
   }
   if (listFenceDevices(state).length === 0 && !state.watchdogFencing)
