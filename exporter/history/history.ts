@@ -500,8 +500,10 @@ export class EventHistory {
     const message = parsePeerHistory(history);
     // A current exporter sends its history later than its report.
     if (!history.isPaced) this.#waitForPeersUntil = 0;
-    this.#membershipLog.merge(message.records ?? []);
-    if (message.records?.length) this.#limitRecords();
+    if (message.records?.length) {
+      this.#membershipLog.merge(message.records);
+      this.#limitRecords();
+    }
     const peer = this.resolveNode(nodeId);
     this.#eventLog.merge(peer, message, now);
     // Only a report has the peer's measurement of the clocks.
