@@ -17,13 +17,15 @@ export function countEventsOfFinishedWork(
   events: readonly ClusterEvent[],
   failure: ClusterEvent,
 ): number {
-  const offlineNodeIds = new Set<number>();
+  // The absence of a removed node ends without a join.
+  const offlineUntilByNodeId = new Map<number, number>();
   const stoppedResources = new Set<string>();
   let [count, hasPlannedWork] = [0, false];
   for (const [index, event] of events.entries()) {
     if (event.kind === 'membership') {
-      for (const { id } of event.left) offlineNodeIds.add(id);
-      for (const { id } of event.joined) offlineNodeIds.delete(id);
+      for (const { id } of event.left)
+        offlineUntilByNodeId.set(id, event.until ?? Infinity);
+      for (const { id } of event.joined) offlineUntilByNodeId.delete(id);
     } else if (event.kind === 'stopped' || event.kind === 'demoted')
       stoppedResources.add(event.resource);
     else if ('resource' in event) stoppedResources.delete(event.resource);
@@ -33,7 +35,7 @@ export function countEventsOfFinishedWork(
     // A resource that stays stopped was meant to, or was an unpromoted instance.
     if (isLastForAWhile) stoppedResources.clear();
     const isOver =
-      offlineNodeIds.size === 0 &&
+      [...offlineUntilByNodeId.values()].every((until) => until < event.time) &&
       stoppedResources.size === 0 &&
       (isLastForAWhile ? isPlanned(event) || endsWork(event) : endsWork(event));
     const isLinkBack = event.kind === 'links' && event.connected && count === index;
