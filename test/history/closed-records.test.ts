@@ -16,6 +16,7 @@ afterEach(() => vi.useRealTimers());
 /** The history of one machine, driven as the monitor drives it. */
 class Machine {
   nodes = [];
+  lastNames = [];
   log = [];
 
   constructor(names, localId) {
@@ -27,7 +28,7 @@ class Machine {
     this.store = store;
     this.history = new EventHistory({
       store,
-      resolveNode: (id) => this.nodes[id - 1] ?? { id, name: `${id}` },
+      resolveNode: (id) => ({ id, name: this.lastNames[id - 1] ?? `${id}` }),
       onEvent: (event) => this.log.push(describeEvent(event)[0]),
     });
     this.detector = new FormerNodeDetector(this.history.recordedNames);
@@ -36,6 +37,7 @@ class Machine {
   /** `names` has one letter for each node, in the order of their IDs. */
   configure(names, localId = this.localId) {
     this.localId = localId;
+    Object.assign(this.lastNames, [...names]);
     this.nodes = [...names].map((name, i) => ({ id: i + 1, name, links: [] }));
     const formerIds = this.detector.update({
       nodes: this.nodes,
@@ -303,4 +305,125 @@ test('the stop of a whole cluster does not hide an earlier loss of quorum', () =
   expect(machine.incidents.map(({ title }) => title)).toEqual([
     expect.stringMatching(/^Quorum lost/),
   ]);
+});
+
+test('a cloned disk keeps its events, and its records end', () => {
+  const machine = createUsedMachine();
+  machine.startExporter();
+  machine.startCorosync('abc', 2, 21, [1, 2, 3]);
+  expect(machine.departures).toEqual(['c left unexpectedly']);
+  expect(machine.shared.records).toMatchObject([{ position: 21, nodeId: 2 }]);
+});
+
+test.each([
+  ['is restarted in the same ring', 17, [1, 2, 3], {}, 6],
+  ['finds the same ring number after a reboot', 17, [1, 2, 3], { bootId: 'old' }, 1],
+  ['finds the same ring number with other members', 17, [1, 2], {}, 1],
+  ['finds the same members with a lower number', 13, [1, 2, 3], {}, 1],
+])(
+  'if the exporter %s, %i and %j leave the right records',
+  (_, sequence, members, change, count) => {
+    const machine = createUsedMachine();
+    machine.receive(buildPeerRecord(2, 17, [1, 2, 3], 'b'));
+    const records = machine.store.records.map((record) =>
+      record.nodeId === 1 ? { ...record, ...change } : record,
+    );
+    machine.startExporter(
+      new HistoryStore(formatHistoryFile({ since: 1, events: [], records })),
+    );
+    machine.startCorosync('abc', 1, sequence, members);
+    expect(machine.store.records).toHaveLength(count);
+  },
+);
+
+test('all rings of a new Corosync wait for its nodelist, in their order', () => {
+  const machine = createUsedMachine();
+  machine.stopCorosync();
+  machine.enter(21, [2], { quorate: false, predatesConnection: true });
+  machine.enter(25, [1, 2]);
+  machine.enter(29, [1, 2, 3]);
+  expect(machine.history.currentMembership.members).toEqual([1, 2, 3]);
+  machine.configure('xay', 2);
+  expect(
+    machine.store.records.map(({ position, nodeId }) => [position, nodeId]),
+  ).toEqual([
+    [21, 2],
+    [25, 2],
+    [29, 2],
+  ]);
+});
+
+test('if the nodelist is read before the last ring of a removed node has ended, its absence ends too', () => {
+  const machine = createUsedMachine();
+  machine.configure('ab');
+  machine.enter(21, [1, 2], { departures: { 3: {} } });
+  machine.configure('ab');
+  machine.configure('abc');
+  expect(machine.history.getFailureStats(3)).toEqual({ failures: 0 });
+  expect(machine.history.timeline[0]).toMatchObject({
+    kind: 'loss',
+    until: Date.now(),
+  });
+});
+
+test('a closing keeps the running ring, and counts a failure that has just happened', () => {
+  const machine = createUsedMachine();
+  vi.advanceTimersByTime(20_000);
+  machine.history.recordMembership({
+    ...buildEntry(21, [1, 3]),
+    departures: { 2: {} },
+  });
+  machine.store.putRecord(buildPeerRecord(3, 21, [1, 3], 'c'));
+  machine.configure('abx');
+  expect(machine.history.getFailureStats(2).failures).toBe(1);
+  expect(machine.store.records).toMatchObject([
+    { position: 21, nodeId: 1, journalBootId: expect.any(String) },
+    { position: 21, nodeId: 3 },
+  ]);
+});
+
+test('a ring that an exporter is in again after a closing keeps the records of its peers', () => {
+  const machine = createUsedMachine();
+  const record = buildPeerRecord(2, 17, [1, 2, 3], 'b');
+  machine.receive(record);
+  machine.startExporter();
+  machine.startCorosync('abx', 1, 17, [1, 2, 3]);
+  machine.receive(record);
+  expect(machine.store.records.map(({ nodeId }) => nodeId)).toEqual([1, 2]);
+});
+
+test('after a closing, quorum is gained once, and a ring without a new node lists no join', () => {
+  const machine = createUsedMachine();
+  machine.enter(21, [1], { quorate: false, departures: { 2: {}, 3: {} } });
+  machine.configure('ab');
+  const { length } = machine.history.timeline;
+  for (const sequence of [25, 29]) machine.enter(sequence, [1, 2]);
+  expect(
+    machine.history.timeline.slice(0, -length).map((event) => describeEvent(event)[0]),
+  ).toEqual(['Quorum gained', 'b joined']);
+});
+
+test('the clock of a removed node is not taken for that of its successor', () => {
+  const machine = createUsedMachine();
+  machine.enter(21, [1, 2], { departures: { 3: {} } });
+  const message = { ...buildSync([]), clock: Date.now() + 60_000 };
+  exchange(machine.history, { 2: message, 3: message }, Date.now());
+  machine.configure('ab');
+  expect(machine.history.clockLeads).toEqual({ 2: 60 });
+});
+
+test('a fencing is matched by the name that Pacemaker has for a node, also after its removal', () => {
+  const machine = new Machine('abc', 1);
+  const nodes = [2, 3].map((id) => ({ id, name: `pacemaker${id}` }));
+  machine.enter(9, [1, 2, 3]);
+  machine.history.setResourceManager({ nodes, services: [] });
+  machine.enter(13, [1, 2], { departures: { 3: {} } });
+  machine.store.putEvent({
+    time: Date.now(),
+    kind: 'fenced',
+    node: 'pacemaker3',
+    by: 'a',
+  });
+  machine.configure('ab');
+  expect(machine.departures).toEqual(['c stopped responding and was fenced by a']);
 });

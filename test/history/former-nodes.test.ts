@@ -3,7 +3,8 @@ import { listChangedCmapKeys } from '../../exporter/corosync/changed-keys.ts';
 import { FormerNodeDetector } from '../../exporter/corosync/former-nodes.ts';
 import { buildDemoNodeCmapKeys } from '../../exporter/demo/scenario.ts';
 import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';
-import { CpgReason } from '../../src/index.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
+import { CpgReason, CsError } from '../../src/index.ts';
 import { listProblems } from '../support/evaluate.ts';
 import { changes, corosync, pass, read, scrape } from '../support/simulation.ts';
 
@@ -237,4 +238,42 @@ test('the removal of a node changes no address of the nodes behind it', () => {
   const before = list([1, 'a'], [2, 'b'], [3, 'c']);
   expect(listChangedCmapKeys(before, list([1, 'a'], [3, 'c']))).toEqual([]);
   expect(listChangedCmapKeys(before, list([1, 'a'], [3, 'd']))).toEqual(['ring0_addr']);
+});
+
+test('rings are recorded although the nodelist cannot be read', async () => {
+  corosync.condition = 'stopped';
+  await pass(5);
+  corosync.refusals.set('cmap', CsError.CS_ERR_ACCESS);
+  corosync.condition = 'running';
+  await pass(20);
+  await join([1, 2, 3, 4], 20);
+  expect((await read()).events).toContainEqual(
+    expect.objectContaining({ kind: 'loss' }),
+  );
+});
+
+test("a restarted Corosync's first ring is not recorded under the old nodelist", async () => {
+  await join([1, 2, 3, 4], 20);
+  corosync.condition = 'stopped';
+  await pass(5);
+  await configure({ [NAME]: 'fresh' });
+  corosync.join(ALL);
+  corosync.condition = 'running';
+  await pass(20);
+  expect(await listAlertsAbout(5)).toEqual([]);
+  const titles = (await read()).events.map((event) => describeEvent(event)[0]);
+  expect(titles.filter((title) => /(node5|fresh) (left|joined)/.test(title))).toEqual([
+    'node5 left unexpectedly',
+  ]);
+});
+
+test('without a quorum provider, the new ID of a restarted Corosync is noticed', async () => {
+  const connect = corosync.quorum.bind(corosync);
+  corosync.quorum = async () => ({ ...(await connect()), provider: false });
+  corosync.condition = 'stopped';
+  await pass(5);
+  corosync.localId = 2;
+  corosync.condition = 'running';
+  await pass(20);
+  expect((await read()).localId).toBe(2);
 });
