@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { CephDaemon } from '../../exporter/model/ceph.ts';
@@ -160,5 +160,50 @@ describe('without Ceph', () => {
     const { reboots } = createRefreshing();
     expect(await reboots.judge(1)).toMatchObject({ kind: 'safe', services: [] });
     expect(await reboots.judge(2)).toEqual({ kind: 'safe' });
+  });
+});
+
+describe('on two nodes that need both votes', () => {
+  const fault = {
+    kind: 'harmful',
+    code: 'PeerFault',
+    reason: 'No.',
+    permanent: true,
+    nextStep: 'Fix it.',
+  };
+
+  /** Decides with a lock that can only do a dry run, in which the peer gives this refusal. */
+  async function decide(peerRefusal, cluster = {}) {
+    const state = buildCluster({ nodes: 2, groups: [], ...cluster });
+    const dryRun = vi.fn(async () => peerRefusal);
+    const approver = new RebootApprover({
+      read: async () => state,
+      lock: { dryRun },
+      readers: [],
+      resolveNode: (id) => ({ id, name: `node${id}` }),
+      joinsGroups: true,
+      listCephDaemons: () => [],
+    } as never);
+    const { code, procedure } = await approver.decide({});
+    return { code, hasSteps: procedure !== undefined, asked: dryRun.mock.calls.length };
+  }
+
+  test('the steps are printed after a dry run, which takes no lock', async () => {
+    expect(await decide(undefined)).toEqual({
+      code: 'CorosyncOneVoteFromQuorumLoss',
+      hasSteps: true,
+      asked: 1,
+    });
+  });
+
+  test("a peer's refusal replaces the steps", async () => {
+    expect(await decide(fault)).toMatchObject({ code: 'PeerFault', hasSteps: false });
+  });
+
+  test('a local fault is refused without asking the peer', async () => {
+    expect(await decide(fault, { absent: [2] })).toMatchObject({
+      hasSteps: false,
+      asked: 0,
+    });
   });
 });

@@ -111,6 +111,14 @@ test('the only node gets its steps, although its services have nowhere to go', (
     cause: { kind: 'noOtherNode' },
   });
   expect(decideReboot(state).procedure).toBeDefined();
+  const broken = {
+    ...state,
+    problems: [...state.problems, ...buildCluster({ pacemaker: 'silent' }).problems],
+  };
+  expect(decideReboot(broken)).toMatchObject({
+    code: 'PacemakerDown',
+    procedure: undefined,
+  });
 });
 
 describe('two nodes with no-quorum-policy=ignore', () => {

@@ -158,6 +158,23 @@ test.each<[string, string[], string[], number]>([
   expect(countDuplicates(next)).toBe(count);
 });
 
+test.each<[string, string[], string[], boolean]>([
+  ['the returning node is the second one', TAKEOVER, OLD, false],
+  [
+    'it has a result from after the failover',
+    ['start 20 10', 'monitor 21 25'],
+    [...TAKEOVER, 'monitor 32 30'],
+    true,
+  ],
+  ['both have started in the same second', ['start 20 20'], TAKEOVER, true],
+  ['its results have no time', ['start 20 xx'], TAKEOVER, true],
+])(
+  'two instances are judged by their results if %s',
+  (_, node1, node2, isDuplicate) => {
+    expect(findsDuplicate(parseHistory(node1, node2))).toBe(isDuplicate);
+  },
+);
+
 test('old results count for a resource on which Pacemaker does not act', () => {
   expect(findsDuplicate(parseHistory(OLD, TAKEOVER, false))).toBe(true);
 });
