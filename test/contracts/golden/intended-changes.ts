@@ -8,13 +8,7 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [
-  {
-    reason: 'A report is longer by the key `knownHash`.',
-    scenario: /./,
-    path: /^metrics\.corosync_exporter_sent_bytes_total\{kind="(report|history)"\}$/,
-  },
-];
+const intendedChanges: readonly IntendedChange[] = [];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>

@@ -396,5 +396,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('0.8.0'),
   ...createUpgradeScenarios('0.9.0'),
   ...createUpgradeScenarios('1.0.0'),
+  ...createUpgradeScenarios('1.0.1'),
   ...Object.entries(lockScenarios),
 ];
