@@ -33,6 +33,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-0.9.0-trixie': () => testRollingUpgrade('trixie', '0.9.0'),
   'upgrade-1.0.0-bookworm': () => testRollingUpgrade('bookworm', '1.0.0'),
   'upgrade-1.0.0-trixie': () => testRollingUpgrade('trixie', '1.0.0'),
+  'upgrade-1.0.1-bookworm': () => testRollingUpgrade('bookworm', '1.0.1'),
+  'upgrade-1.0.1-trixie': () => testRollingUpgrade('trixie', '1.0.1'),
   'changing-cluster': testChangingCluster,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
