@@ -165,11 +165,12 @@ export const corosyncFaults = {
   },
   nodeQuorumFlaps: {
     name: 'quorum flaps on one node, with eight outages of less than 20 s',
-    requiredAlerts: ['CorosyncNodeWithoutQuorum node3'],
+    requiredAlerts: ['CorosyncNodeDroppingOut node3'],
     allowedAlerts: [
+      // It needs the latest scrapes of node3 and of a peer to fall into an outage.
+      'CorosyncNodeWithoutQuorum node3',
       'CorosyncNetworkTrouble',
       'CorosyncNodeUnresponsive node3',
-      'CorosyncNodeDroppingOut node3',
     ],
     firesWithinSeconds: 240,
     resolvesWithinSeconds: 300,
