@@ -261,6 +261,29 @@ spec:
             next_step: 'on any node: corosync-exporter history'
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumflapping
 
+        # Every node that had quorum within 4m has lost it in that time, and quorum is back. A restart of Corosync
+        # counts as a loss too, so the new connections are subtracted. The last line keeps the alert for 10m,
+        # also if an exporter restarts and forgets its count.
+        - alert: CorosyncQuorumInterrupted
+          expr: |-
+            min by (cluster) (
+              (last_over_time(corosync_quorum_transitions_total{to="inquorate"}[4m]) - min_over_time(corosync_quorum_transitions_total{to="inquorate"}[4m]))
+              - ignoring (to, library)
+              (last_over_time(corosync_library_connects_total{library="quorum"}[4m]) - min_over_time(corosync_library_connects_total{library="quorum"}[4m]))
+              and on (cluster, instance) max_over_time(corosync_quorum_quorate[4m]) == 1
+            ) > 0
+            and on (cluster) corosync_quorum_quorate == 1
+            or group by (cluster) (ALERTS{alertname="CorosyncQuorumInterrupted"} unless ALERTS{alertname="CorosyncQuorumInterrupted"} offset 10m)
+          labels:
+            severity: warning
+            component: corosync
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}quorum was interrupted'
+            description: 'Every responding node was without quorum for a time. Services that need quorum may have been stopped or blocked. Next step, on any node: corosync-exporter history'
+            impact: Every responding node was without quorum for a time. Services that need quorum may have been stopped or blocked.
+            next_step: 'on any node: corosync-exporter history'
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquoruminterrupted
+
         # Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.
         # If the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.
         # It overlaps with its successor for 35s.

@@ -38,6 +38,7 @@ export const allChecks: readonly CheckDefinition[] = checksByComponent.flatMap(
 export const PROMETHEUS_ONLY_ALERTS = [
   'CorosyncQuorumLost',
   'CorosyncQuorumFlapping',
+  'CorosyncQuorumInterrupted',
   'CorosyncSilent',
   'CorosyncNoTargets',
   'CorosyncSplitBrain',

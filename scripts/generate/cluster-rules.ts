@@ -31,6 +31,7 @@ import {
 
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
 const QUORUM_LOSSES = 'corosync_quorum_transitions_total{to="inquorate"}';
+const QUORUM_CONNECTS = 'corosync_library_connects_total{library="quorum"}';
 
 /** How long a node's last report is remembered: two scrapes a minute apart, and some slack. */
 const MEMORY = '160s';
@@ -112,6 +113,16 @@ function overlapWithSuccessors(alert: string, successors: string): string {
   const selector = `ALERTS{alertname=~"${successors}"}`;
   return `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})\n  and on (cluster) (${selector} unless on (cluster, alertname) ${selector} offset 35s)`;
 }
+
+/**
+ * The time within which the losses of all nodes count as one interruption. It spans a failed scrape
+ * at an interval of a minute. A longer time would combine more losses that are unrelated.
+ */
+const INTERRUPTION_RANGE = '4m';
+
+/** The exact rise of a counter within INTERRUPTION_RANGE, also if the latest scrape has failed. */
+const selectRise = (counter: string): string =>
+  `(last_over_time(${counter}[${INTERRUPTION_RANGE}]) - min_over_time(${counter}[${INTERRUPTION_RANGE}]))`;
 
 /** Selects the report of a node whose own interface has failed. Its peers know only that it is gone. */
 const OWN_NETWORK_FAULT = "command=~'ip .*'";
@@ -201,6 +212,29 @@ export const quorumRules: readonly Rule[] = [
         summary: `${CLUSTER_PREFIX}quorum is flapping`,
         impact:
           'Every responding node has lost quorum at least three times in five minutes. Services that need quorum can be interrupted each time.',
+      },
+      'on any node: corosync-exporter history',
+    ),
+  },
+  {
+    comment: `Every node that had quorum within ${INTERRUPTION_RANGE} has lost it in that time, and quorum is back. A restart of Corosync\ncounts as a loss too, so the new connections are subtracted. The last line keeps the alert for 10m,\nalso if an exporter restarts and forgets its count.`,
+    alert: 'CorosyncQuorumInterrupted',
+    expr: dedent(`
+      min by (cluster) (
+        ${selectRise(QUORUM_LOSSES)}
+        - ignoring (to, library)
+        ${selectRise(QUORUM_CONNECTS)}
+        and on (cluster, instance) max_over_time(corosync_quorum_quorate[${INTERRUPTION_RANGE}]) == 1
+      ) > 0
+      and on (cluster) corosync_quorum_quorate == 1
+      or group by (cluster) (ALERTS{alertname="CorosyncQuorumInterrupted"} unless ALERTS{alertname="CorosyncQuorumInterrupted"} offset 10m)`),
+    labels: { severity: 'warning', component: 'corosync' },
+    annotations: annotate(
+      {
+        alert: 'CorosyncQuorumInterrupted',
+        summary: `${CLUSTER_PREFIX}quorum was interrupted`,
+        impact:
+          'Every responding node was without quorum for a time. Services that need quorum may have been stopped or blocked.',
       },
       'on any node: corosync-exporter history',
     ),

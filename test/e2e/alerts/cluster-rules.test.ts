@@ -102,6 +102,14 @@ const flapping: Node = (second, id) => ({
   ...quorate(id),
   [LOSSES]: Math.floor(second / 40),
 });
+/** Its counters rise after a minute. A restart of Corosync is a loss and a new connection. */
+const counts =
+  (losses: number, connects = 0): Node =>
+  (second, id) => ({
+    ...quorate(id),
+    [LOSSES]: second < 60 ? 0 : losses,
+    'corosync_library_connects_total{library="quorum"}': second < 60 ? 1 : 1 + connects,
+  });
 const until =
   (end: number, first: Node, then: Node): Node =>
   (second, id) =>
@@ -143,6 +151,9 @@ const CASES: readonly Case[] = [
   { name: 'the return of quorum reaches Prometheus node by node', nodes: [until(135, inquorate, healthy), until(90, inquorate, healthy), until(90, inquorate, healthy)], alerts: { [LOST]: [30, 120] } },
   { name: 'Prometheus returns, and scrapes the isolated node first', nodes: [until(165, unscraped, inquorate), until(180, unscraped, majority), until(180, unscraped, majority)], alerts: { CorosyncSilent: [120, 165], [ISOLATED]: [195] } },
   { name: 'quorum flaps between the scrapes', nodes: [flapping, flapping, flapping], alerts: { CorosyncQuorumFlapping: [135] } },
+  { name: 'quorum is lost once between two scrapes', nodes: [counts(1), counts(1), counts(1)], alerts: { CorosyncQuorumInterrupted: [75] } },
+  { name: 'one node loses quorum between two scrapes', nodes: [counts(1), counts(0), counts(0)], alerts: {} },
+  { name: 'Corosync restarts on every node', nodes: [counts(1, 1), counts(1, 1), counts(1, 1)], alerts: {} },
   { name: 'one node flaps between the scrapes', nodes: [flapping, (_, id) => ({ ...quorate(id, [2, 3]), [LOSSES]: 0 }), majority], alerts: {} },
   { name: 'two partitions are quorate', nodes: [forced, majority, majority], alerts: { CorosyncSplitBrain: [105] } },
   { name: 'all nodes lose power', nodes: [poweredOff, poweredOff, poweredOff], alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
