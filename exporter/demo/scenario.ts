@@ -13,12 +13,16 @@ const LOCAL_NODE_ID = 1;
 /** Long enough to try the commands on a healthy cluster. */
 const HEALTHY_PHASE_MS = 60_000;
 const FAULT_PHASE_MS = 15_000;
+/** Long enough for the delay of the quorum alert, and for Prometheus to notice it. */
+const QUORUM_LOSS_PHASE_MS = 60_000;
 const PING_INTERVAL_MS = 1_000;
 /** A peer's report expires unless it is repeated, even within one phase. */
 const PEER_REPORT_INTERVAL_MS = 10_000;
 
 /** The faults that are active during one phase of the demo. */
 interface Phase {
+  /** The default is FAULT_PHASE_MS. */
+  readonly durationMs?: number;
   /** An operator has moved the group web, and left bans on all other nodes. */
   readonly banned?: boolean;
   /** The nodes that the local node cannot reach. */
@@ -35,7 +39,7 @@ interface Phase {
 /** The keys of a peer report that tell that its exporter answers reboot requests. */
 const CURRENT_EXPORTER_REPORT = { stays: [], dryRun: true };
 
-const HEALTHY: Phase = {};
+const HEALTHY: Phase = { durationMs: HEALTHY_PHASE_MS };
 
 /** The phases of `--demo`, which repeat forever. */
 const PHASES: readonly Phase[] = [
@@ -44,7 +48,7 @@ const PHASES: readonly Phase[] = [
   { broken: { between: [1, 3], number: 1 } },
   { broken: { between: [2, 4], number: 0 } },
   { absent: [5] },
-  { absent: [2, 3, 4, 5] },
+  { absent: [2, 3, 4, 5], durationMs: QUORUM_LOSS_PHASE_MS },
   { frozen: true },
 ];
 
@@ -125,7 +129,7 @@ async function runPhases(enter: (phase: Phase) => void): Promise<never> {
   for (;;) {
     for (const phase of PHASES) {
       enter(phase);
-      await sleep(phase === HEALTHY ? HEALTHY_PHASE_MS : FAULT_PHASE_MS);
+      await sleep(phase.durationMs ?? FAULT_PHASE_MS);
     }
   }
 }
