@@ -1,14 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
+import type { AlertPeriod } from './evidence.ts';
 import { computeGroundTruth, type State } from './ground-truth.ts';
-import { type AlertPeriod, findViolations, type Verdict } from './oracle.ts';
+import { findViolations, type Verdict } from './oracle.ts';
 import { type Rule, runPromtool } from './promtool.ts';
 import { type Sample, type Samples, scrapeNode } from './scrapes.ts';
 import { listSpans, type Span } from './spans.ts';
 import { EVALUATION_INTERVAL, listIds, type Timeline } from './timeline.ts';
 
 const TESTED_ALERTS =
-  /^Corosync(Quorum(Lost|Flapping)|Node(WithoutQuorum|Missing|Vanished)|Silent|SplitBrain|ExporterDown|ClusterLabelAmbiguous)$/;
+  /^Corosync(Quorum(Lost|Flapping|Interrupted)|Node(WithoutQuorum|Missing|Vanished)|Silent|SplitBrain|ExporterDown|ClusterLabelAmbiguous)$/;
 /** The number of timelines that one promtool evaluates, as separate clusters. */
 const BATCH_SIZE = 50;
 /**

@@ -9,7 +9,7 @@ import type { NodeState } from './ground-truth.ts';
 import type { Timeline } from './timeline.ts';
 
 const MODELLED =
-  /^corosync_(up|quorum_quorate|quorum_lost_seconds)$|^corosync_membership_member |to=inquorate|^corosync_node_info local=true|success collector=corosync|^corosync_health_check check=Corosync(NodeWithoutQuorum|NodeMissing|ExporterCollectorFailed) /;
+  /^corosync_(up|quorum_quorate|quorum_lost_seconds)$|^corosync_membership_member |to=inquorate|connects_total library=quorum|^corosync_node_info local=true|success collector=corosync|^corosync_health_check check=Corosync(NodeWithoutQuorum|NodeMissing|ExporterCollectorFailed) /;
 const ALL = [1, 2, 3, 4, 5];
 /** The members that node1 sees, or a fault of node1. */
 type Step = readonly number[] | 'Corosync is dead' | 'the exporter restarts';
@@ -59,7 +59,9 @@ function parseModelledSeries(text: string): Scrape {
     text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm),
     ([, name, labels = '', value]) => {
       const pairs = Array.from(
-        labels.matchAll(/\b(check|collector|local|node|node_id|state|to)="(\w+)"/g),
+        labels.matchAll(
+          /\b(check|collector|library|local|node|node_id|state|to)="(\w+)"/g,
+        ),
         ([, label, text]) => `${label}=${text}`,
       );
       const byName = (pair: string): string => pair.replace('=', ' ');

@@ -99,7 +99,8 @@ export class ExporterModel {
   #quorate: boolean | undefined;
   #changedAt = 0;
   #losses = 0;
-  #wasDisconnected = false;
+  #connects = 0;
+  #wasDisconnected = true;
 
   constructor(settings: Settings, disk = createDisk(), startedAt = 0) {
     this.#settings = settings;
@@ -115,6 +116,7 @@ export class ExporterModel {
     } else {
       // A restarted Corosync begins without quorum.
       if (this.#wasDisconnected && this.#quorate) this.#setQuorate(false, time);
+      if (this.#wasDisconnected) this.#connects += 1;
       this.#wasDisconnected = false;
       this.#setQuorate(quorate, time);
     }
@@ -130,6 +132,7 @@ export class ExporterModel {
     const series = new Map([
       ['up', 1],
       ['corosync_up', Number(members !== undefined)],
+      ['corosync_library_connects_total library=quorum', this.#connects],
     ]);
     if (this.#quorate !== undefined)
       series.set('corosync_quorum_transitions_total to=inquorate', this.#losses);

@@ -1,48 +1,46 @@
 // Compares the alerts of a timeline with what really happened. It knows the times that the manual
 // states, and nothing about the rules. All times are in seconds.
-import type { NodeState, State } from './ground-truth.ts';
+import {
+  type AlertPeriod,
+  before,
+  countLosses,
+  countSeconds,
+  type Evidence,
+  findFirstOpen,
+  GROUP_WAIT,
+  getNode,
+  holdsThroughout,
+  isIsolated,
+  isLost,
+  isQuorate,
+  isRunning,
+  isSplit,
+  isWatched,
+  isWhole,
+  listSteadyIds,
+  seesAll,
+  seesNo,
+  selectAlerts,
+  type Violation,
+} from './evidence.ts';
+import type { State } from './ground-truth.ts';
+import {
+  checkInterruptions,
+  INTERRUPTED,
+  isInterrupted,
+  listDueInterruptions,
+  outlastsInterruption,
+} from './interruptions.ts';
 import { type Condition, listSpans, type Span } from './spans.ts';
 import { END, EVALUATION_INTERVAL, listIds, type Timeline } from './timeline.ts';
-
-/** A period in which Alertmanager has an alert. */
-export interface AlertPeriod {
-  readonly name: string;
-  /** Undefined in an alert about the whole cluster. */
-  readonly node: string | undefined;
-  readonly firedAt: number;
-  readonly lastFiredAt: number;
-  readonly resolvedAt: number;
-}
-
-/** What is wrong with an alert, and when. */
-export interface Violation {
-  readonly kind:
-    | 'unpaged loss'
-    | 'missed'
-    | 'gap'
-    | 'false'
-    | 'ignored override'
-    | 'planned work'
-    | 'ends late'
-    | 'never ends';
-  /** The name of the alert, or the fault that lacks one. */
-  readonly subject: string;
-  readonly time: number;
-}
 
 /** The judgement on one timeline. */
 export interface Verdict {
   readonly violations: readonly Violation[];
   /** For each loss of quorum of over two minutes that opened a page, how long that took. */
   readonly pageDelays: readonly number[];
-}
-
-interface Evidence {
-  readonly timeline: Timeline;
-  readonly truth: readonly State[];
-  readonly alerts: readonly AlertPeriod[];
-  /** How long a change can take to reach an alert: a scrape, its timeout and an evaluation. */
-  readonly lag: number;
+  /** The number of losses of quorum that had to raise CorosyncQuorumInterrupted. */
+  readonly dueInterruptions: number;
 }
 
 const LOST = 'CorosyncQuorumLost';
@@ -51,73 +49,8 @@ const SPLIT = 'CorosyncSplitBrain';
 const FLAPPING = 'CorosyncQuorumFlapping';
 const ISOLATED = 'CorosyncNodeWithoutQuorum';
 
-/** The `group_wait` of an ordinary Alertmanager. A shorter alert is never sent. */
-const GROUP_WAIT = 30;
 /** The longest time without data that must not end an alert. */
 const MAX_BLIND_SECONDS = 120;
-
-const isVisible = (node: NodeState): boolean =>
-  node.hasExporter && node.isReachable && node.isTarget === true;
-const isRunning = (node: NodeState): boolean => node.members !== undefined;
-const isQuorate = (node: NodeState): boolean => node.quorate === true;
-const getNode = ({ nodes }: State, id: number): NodeState => nodes[id - 1] as NodeState;
-
-const isWatched: Condition = ({ hasPrometheus }) => hasPrometheus;
-const seesAll: Condition = (state) => isWatched(state) && state.nodes.every(isVisible);
-const isLost: Condition = ({ nodes }) => !nodes.some(isQuorate);
-const isSplit: Condition = ({ nodes }) =>
-  nodes.some(
-    (a) => a.quorate && nodes.some((b) => b.quorate && !a.members?.includes(b.id)),
-  );
-const isWhole: Condition = ({ nodes }) =>
-  nodes.every(({ members }) => members?.length === nodes.length);
-const isIsolated =
-  (id: number): Condition =>
-  (state) =>
-    getNode(state, id).quorate === false && !isLost(state);
-/** Prometheus runs, but reaches no node with this property. */
-const seesNo =
-  (holds: (node: NodeState) => boolean): Condition =>
-  (state) =>
-    isWatched(state) && !state.nodes.some((node) => holds(node) && isVisible(node));
-
-const listStates = ({ truth }: Evidence, { from, to }: Span): readonly State[] =>
-  truth.slice(Math.max(from, 0), to + 1);
-const countSeconds = (evidence: Evidence, span: Span, holds: Condition): number =>
-  listStates(evidence, span).filter(holds).length;
-const holdsThroughout = (evidence: Evidence, span: Span, holds: Condition): boolean =>
-  listStates(evidence, span).every(holds);
-const before = (to: number, seconds: number): Span => ({ from: to - seconds, to });
-
-/** Lists the nodes that Prometheus could see with this property during a whole span. */
-const listSteadyIds = (
-  evidence: Evidence,
-  span: Span,
-  holds: (node: NodeState) => boolean,
-): readonly number[] =>
-  listIds(evidence.timeline.size).filter((id) =>
-    holdsThroughout(evidence, span, (state) => {
-      const node = getNode(state, id);
-      return isWatched(state) && isVisible(node) && holds(node);
-    }),
-  );
-
-/** Counts the periods without quorum of a node that overlap a span. */
-const countLosses = ({ truth }: Evidence, id: number, span: Span): number =>
-  listSpans(truth, (state) => !isQuorate(getNode(state, id))).filter(
-    ({ from, to }) => to >= span.from && from <= span.to,
-  ).length;
-
-const selectAlerts = (
-  { alerts }: Evidence,
-  ...names: readonly string[]
-): readonly AlertPeriod[] => alerts.filter(({ name }) => names.includes(name));
-
-const findFirstOpen = (
-  alerts: readonly AlertPeriod[],
-  { from, to }: Span,
-): AlertPeriod | undefined =>
-  alerts.find(({ firedAt, resolvedAt }) => firedAt <= to && resolvedAt > from);
 
 /**
  * Returns the first second of a fault at which no alert is open, after one has begun during that
@@ -210,7 +143,9 @@ function* checkFlapping(evidence: Evidence): Iterable<Violation> {
 }
 
 function* checkNodes(evidence: Evidence): Iterable<Violation> {
-  const { timeline, truth, alerts } = evidence;
+  const { timeline, truth } = evidence;
+  // An alert about the past does not tell that a node is still away.
+  const alerts = evidence.alerts.filter(({ name }) => name !== INTERRUPTED);
   if (timeline.override || timeline.isPlanned) return;
   // Only a health check can report a missing node.
   const hasChecks =
@@ -237,7 +172,7 @@ function* checkSplitBrains(evidence: Evidence): Iterable<Violation> {
 
 const getNodeId = ({ node }: AlertPeriod): number => Number(node?.replace('node', ''));
 
-/** Whether nothing that Prometheus could have seen justifies the start of a critical alert. */
+/** Whether nothing that Prometheus could have seen justifies the start of an alert. */
 function isFalse(evidence: Evidence, alert: AlertPeriod): boolean {
   const { timeline, lag } = evidence;
   const countRecent = (holds: Condition, delay = 0): number =>
@@ -255,6 +190,8 @@ function isFalse(evidence: Evidence, alert: AlertPeriod): boolean {
       return countRecent(isSplit, 90) < 30;
     case ISOLATED:
       return countRecent(isIsolated(getNodeId(alert))) === 0;
+    case INTERRUPTED:
+      return !isInterrupted(evidence, alert.firedAt);
     case FLAPPING: {
       const span = before(alert.firedAt, 300 + lag);
       return listSteadyIds(evidence, span, isRunning).some(
@@ -287,6 +224,8 @@ function endsLate(evidence: Evidence, alert: AlertPeriod): boolean {
       return listSteadyIds(evidence, last(timeline.scrapeInterval), isQuorate).includes(
         getNodeId(alert),
       );
+    case INTERRUPTED:
+      return outlastsInterruption(evidence, alert);
     case FLAPPING:
       return (
         holdsThroughout(evidence, last(160), seesAll) &&
@@ -332,12 +271,14 @@ export function findViolations(
   const checks = [
     checkLosses,
     checkFlapping,
+    checkInterruptions,
     checkNodes,
     checkSplitBrains,
     checkAlerts,
   ];
   return {
     violations: checks.flatMap((check) => [...check(evidence)]),
+    dueInterruptions: listDueInterruptions(evidence).length,
     pageDelays: listLongLosses(evidence).flatMap(({ from, pagedAt = from }) =>
       pagedAt > from ? pagedAt - from : [],
     ),

@@ -1,6 +1,7 @@
 // npm run test:timelines -- [SEED] [COUNT] [RULE_FILE]
 // Tests the quorum alerts on random timelines. It needs promtool, but no cluster.
 import { type Outcome, testTimelines } from './evaluate.ts';
+import { INTERRUPTED } from './interruptions.ts';
 import { generateTimeline, listIds } from './timeline.ts';
 
 /** The rules keep some short gaps and false alerts, which docs/measurements.md lists. */
@@ -19,7 +20,8 @@ const hasViolation = ({ violations }: Outcome): boolean => violations.length > 0
 
 const isUnacceptable = ({ timeline, violations }: Outcome): boolean =>
   violations.some(
-    ({ kind }) =>
+    ({ kind, subject }) =>
+      subject === INTERRUPTED ||
       kind === 'unpaged loss' ||
       kind === 'never ends' ||
       (kind === 'planned work' && timeline.scrapeInterval <= 15),
@@ -45,6 +47,8 @@ for (const interval of [...intervals].sort((a, b) => a - b)) {
   console.log(`Scraped every ${interval} s: ${summarize(own)}`);
 }
 console.log(`Seed ${seed}: ${summarize(outcomes)}`);
+const dueCount = outcomes.reduce((sum, each) => sum + each.dueInterruptions, 0);
+console.log(`${dueCount} losses had to raise ${INTERRUPTED}`);
 process.exitCode = Number(
   failures.some(isUnacceptable) || failures.length > MAX_FAILING_SHARE * count,
 );

@@ -56,6 +56,15 @@ export interface Timeline {
 export const listIds = (count: number): number[] =>
   Array.from({ length: count }, (_, index) => index + 1);
 
+/** Cuts all nodes off from each other, so that they lack quorum for `lostSeconds`. */
+export const createStall = (size: number, at: number, lostSeconds: number): Fault => ({
+  kind: 'partition',
+  at,
+  // Corosync takes six seconds longer to notice a failure than a repair.
+  seconds: lostSeconds + 6,
+  groups: listIds(size).map((id) => [id]),
+});
+
 /** Creates a Mulberry32 generator of numbers from 0 to 1. */
 function createRandom(seed: number): () => number {
   let state = seed >>> 0;
@@ -207,5 +216,8 @@ export function generateTimeline(seed: number, index: number): Timeline {
       seconds: END,
       nodes: pickNodes(int(1, size)),
     });
+  // A switch stalls before, during or after the other faults.
+  if (next() < 0.5)
+    faults.push(createStall(size, int(90, 700), pick([int(3, 10), int(10, 60)])));
   return { ...cluster, ...watchdog, faults };
 }

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { type Outcome, testTimelines } from './evaluate.ts';
+import { INTERRUPTED } from './interruptions.ts';
 import {
+  createStall,
   END,
   type Fault,
   generateTimeline,
@@ -18,20 +20,23 @@ const createFault = (
   nodes?: readonly number[],
 ): Fault => ({ kind, at, seconds: until - at, ...(nodes && { nodes }) });
 
-/** Evaluates the faults of three nodes that are scraped every 15 s. */
-function play(faults: readonly Fault[], settings: Partial<Timeline> = {}): Outcome {
-  const timeline: Timeline = {
-    size: 3,
-    votes: 'majority',
-    scrapeInterval: 15,
-    offsets: [3, 8, 12],
-    targets: 'static',
-    oldExporters: [],
-    faults,
-    ...settings,
-  };
-  return testTimelines(RULES, [timeline])[0] as Outcome;
-}
+/** Creates a timeline of three nodes that are scraped every 15 s. */
+const createTimeline = (
+  faults: readonly Fault[],
+  settings: Partial<Timeline> = {},
+): Timeline => ({
+  size: 3,
+  votes: 'majority',
+  scrapeInterval: 15,
+  offsets: [3, 8, 12],
+  targets: 'static',
+  oldExporters: [],
+  faults,
+  ...settings,
+});
+
+const play = (faults: readonly Fault[], settings: Partial<Timeline> = {}): Outcome =>
+  testTimelines(RULES, [createTimeline(faults, settings)])[0] as Outcome;
 
 const listNames = ({ alerts }: Outcome): readonly string[] =>
   alerts.map(({ name }) => name);
@@ -103,4 +108,71 @@ test('a second loss of quorum, five minutes after the first has ended, is a new 
   expect(
     listNames(outcome).filter((name) => name === 'CorosyncQuorumLost'),
   ).toHaveLength(2);
+});
+
+/** Lists how long each CorosyncQuorumInterrupted lasted. */
+const listInterruptedSeconds = ({ alerts }: Outcome): readonly number[] =>
+  alerts
+    .filter(({ name }) => name === INTERRUPTED)
+    .map(({ firedAt, resolvedAt }) => resolvedAt - firedAt);
+
+test.each([15, 30, 60])(
+  'a loss of 3 to 60 s raises one warning for ten minutes, in any phase of scrapes every %i s',
+  (scrapeInterval) => {
+    const step = process.env.ALL_PHASES ? 1 : scrapeInterval / 5;
+    const timelines = [3, 17, 30, 60].flatMap((seconds) =>
+      listIds(scrapeInterval / step).map((phase) =>
+        createTimeline([createStall(3, 300 + step * phase, seconds)], {
+          scrapeInterval,
+          offsets: [1, scrapeInterval / 3, scrapeInterval - 1],
+        }),
+      ),
+    );
+    expect(testTimelines(RULES, timelines).map(listInterruptedSeconds)).toEqual(
+      timelines.map(() => [600]),
+    );
+  },
+);
+
+test.each([
+  ['a node has long been stopped', createFault('stop', [30, END], [3])],
+  ['a node was stopped half a minute before', createFault('stop', [370, END], [3])],
+  ['a stopped node returns afterwards', createFault('stop', [30, 460], [3])],
+  [
+    'a node has long been isolated',
+    { ...createFault('partition', [30, END]), groups: [[1, 2], [3]] },
+  ],
+  ['a node has just restarted Corosync', createFault('stop', [350, 355], [3])],
+  ['all exporters restart afterwards', createFault('exporter', [460, 470], ALL)],
+  ['Prometheus is down at the time', createFault('prometheus', [350, 470])],
+  ['Prometheus restarts afterwards', createFault('prometheus', [700, 820])],
+])('a short loss raises its warning for ten minutes if %s', (_, fault) => {
+  expect(listInterruptedSeconds(play([createStall(3, 400, 5), fault]))).toEqual([600]);
+});
+
+test('a stop and start of the cluster is no interruption, however long it lasts', () => {
+  const timelines = [15, 60].flatMap((scrapeInterval) =>
+    [30, 100, 230, 260, 500].map((seconds) =>
+      createTimeline(
+        ALL.map((id) =>
+          createFault('stop', [288 + 10 * id, 310 + 10 * id + seconds], [id]),
+        ),
+        { scrapeInterval, offsets: [3, 9, 8] },
+      ),
+    ),
+  );
+  expect(testTimelines(RULES, timelines).flatMap(listInterruptedSeconds)).toEqual([]);
+});
+
+test('the isolation of one of two nodes is no interruption, also if the other then reboots', () => {
+  const faults = [createStall(2, 300, 20), createFault('reboot', [360, 900], [1])];
+  expect(listInterruptedSeconds(play(faults, { size: 2, votes: 'qdevice' }))).toEqual(
+    [],
+  );
+});
+
+test('the oracle notices that the rules of 1.0.1 miss a short loss', () => {
+  const rules = 'test/contracts/released-rules/1.0.1/alerts.yml';
+  const [outcome] = testTimelines(rules, [createTimeline([createStall(3, 400, 5)])]);
+  expect(outcome?.violations).toMatchObject([{ kind: 'missed', subject: INTERRUPTED }]);
 });
