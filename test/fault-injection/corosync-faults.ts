@@ -135,7 +135,7 @@ export const corosyncFaults = {
     name: 'every node is isolated',
     repeatWithSlowScrapes: true,
     requiredAlerts: ['CorosyncQuorumLost'],
-    allowedAfterRepair: LATE_TO_REJOIN,
+    allowedAfterRepair: [...LATE_TO_REJOIN, 'CorosyncQuorumInterrupted'],
     inject: ({ lab }) => lab.partition([1], [2], [3]),
     repair: ({ lab }) => lab.heal(),
   },
@@ -150,7 +150,7 @@ export const corosyncFaults = {
   },
   clusterQuorumFlaps: {
     name: 'quorum flaps on all nodes, with eight outages of less than 20 s',
-    requiredAlerts: ['CorosyncQuorumFlapping'],
+    requiredAlerts: ['CorosyncQuorumFlapping', 'CorosyncQuorumInterrupted'],
     allowedAlerts: [
       // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
       'CorosyncQuorumLost',

@@ -21,6 +21,8 @@ import type { Fault } from './fault.ts';
 export interface ClusterSetup
   extends ClusterStackOptions,
     Pick<Fault, 'overrides' | 'prepare'> {
+  /** The default is three, or two with a quorum device. */
+  readonly nodes?: number;
   /** The interval of our job and of `global`. The default is the shipped one. */
   readonly intervalSeconds?: number;
   /** The intervals of an existing `global`, to which the operator adds our job and rules. */
@@ -49,7 +51,7 @@ export async function withMonitoredCluster<T>(
 ): Promise<T> {
   const { qdevice, overrides, transport, intervalSeconds, rules = 'current' } = setup;
   const lab = await Lab.up({
-    nodes: qdevice ? 2 : 3,
+    nodes: setup.nodes ?? (qdevice ? 2 : 3),
     links: transport ? 1 : 2,
     ...(transport && { configure: useTransport(transport) }),
     ...(qdevice && { configure: addQdevice }),

@@ -7,11 +7,13 @@ import { monitoringFaultScenarios } from './notifications/monitoring-faults.ts';
 import { outageScenarios } from './notifications/outages.ts';
 import { plannedWorkScenarios } from './notifications/planned-work.ts';
 import { runScenario } from './notifications/scenario.ts';
+import { shortLossScenarios } from './notifications/short-losses.ts';
 import { exitWithSummary, parseRunOptions, runScenarios } from './scheduler.ts';
 
 const options = parseRunOptions();
 const scenarios = [
   ...outageScenarios,
+  ...shortLossScenarios,
   ...monitoringFaultScenarios,
   ...plannedWorkScenarios,
   ...compatibilityScenarios,

@@ -38,7 +38,11 @@ const isNodeVanished = (alert: string): boolean =>
 
 /** These alerts report a past event, so they last beyond the repair. */
 const outlastsRepair = (alert: string): boolean =>
-  isNodeVanished(alert) || matchesAlertName(alert, 'PacemakerResourceRanTwice');
+  [
+    'CorosyncNodeVanished',
+    'CorosyncQuorumInterrupted',
+    'PacemakerResourceRanTwice',
+  ].some((name) => matchesAlertName(alert, name));
 
 /** How long the alert of a check outlasts its fault. */
 const HOLD_SECONDS = 180;
