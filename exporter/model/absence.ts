@@ -40,6 +40,8 @@ export interface AbsenceEvidence {
    * - `missing`: its exporter did not run meanwhile, or noticed the rings too late.
    */
   readonly ownRecord?: 'isolated' | 'paused' | 'corosyncExited' | 'missing' | undefined;
+  /** The other side of a split, if both sides were equally large, and both kept quorum. */
+  readonly equalPartition?: readonly Node[] | undefined;
   /** When the records of an isolated node end, because it was then reset. */
   readonly ranUntil?: number | undefined;
   /** The links that the isolated node saw fail. */
@@ -87,6 +89,7 @@ export interface AbsenceExplanation {
 /** The words that differ between the phrases for one node and for several. */
 interface PhraseWords extends AbsenceEvidence {
   readonly nodes: string;
+  readonly count: number;
   readonly was: string;
   readonly its: string;
 }
@@ -110,6 +113,12 @@ const PHRASES = {
     `${nodes} ${was} isolated, then reset or lost power`,
   crashed: ({ nodes }) => `${nodes} crashed or lost power`,
   isolated: ({ nodes, was }) => `${nodes} ${was} isolated`,
+  lostContact: ({ nodes, count, equalPartition = [] }) => {
+    const sides = [nodes, formatList(equalPartition.map(({ name }) => name))].sort();
+    return count + equalPartition.length === 2
+      ? `${sides.join(' and ')} lost contact with each other`
+      : sides.join(' lost contact with ');
+  },
   paused: ({ nodes }) => `Corosync on ${nodes} was paused`,
   corosyncExited: ({ nodes }) => `${nodes} left because Corosync exited`,
   leftUnexpectedly: ({ nodes }) => `${nodes} left unexpectedly`,
@@ -124,6 +133,7 @@ export function explainAbsence(absence: Absence): AbsenceExplanation {
     PHRASES[reason]({
       ...absence,
       nodes,
+      count,
       was: count > 1 ? 'were' : 'was',
       its: count > 1 ? 'their' : 'its',
     });
@@ -134,6 +144,12 @@ export function explainAbsence(absence: Absence): AbsenceExplanation {
     detail: details.filter(Boolean).join('; ') || undefined,
   };
 }
+
+/** Lists the nodes on both sides if an absence was a mutual loss of contact, and else none. */
+export const listNodesThatLostContact = (absence: Absence): readonly Node[] =>
+  findReason(absence) === 'lostContact'
+    ? [...(absence.equalPartition ?? []), absence.node]
+    : [];
 
 function findReason(absence: Absence): AbsenceReason {
   const { kind, ownRecord } = absence;
@@ -153,8 +169,10 @@ function findReason(absence: Absence): AbsenceReason {
     return ownRecord === 'isolated' ? 'isolatedAndReset' : 'crashed';
   }
   if (kind !== 'isolated') return kind;
-  // Versions before 0.6.0 stored only their conclusion.
-  return ownRecord === 'missing' ? 'leftUnexpectedly' : (ownRecord ?? 'isolated');
+  if (ownRecord === 'paused' || ownRecord === 'corosyncExited') return ownRecord;
+  if (absence.equalPartition) return 'lostContact';
+  // Versions before 0.6.0 stored only their conclusion, without `ownRecord`.
+  return ownRecord === 'missing' ? 'leftUnexpectedly' : 'isolated';
 }
 
 function describeObservation(
@@ -176,6 +194,8 @@ function describeObservation(
     case 'isolatedAndFenced':
     case 'isolatedAndReset':
       return `it could not reach the other nodes${links ? ` after ${links}` : ''}`;
+    case 'lostContact':
+      return `both sides kept running${links ? ` after ${links}` : ''}, and the fault can be on either side or between them`;
     case 'paused':
       return 'it was not running, like a paused virtual machine';
     case 'corosyncExited':

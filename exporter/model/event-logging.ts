@@ -1,5 +1,9 @@
 import { log } from '../util/log.ts';
-import { type AbsenceReason, explainAbsence } from './absence.ts';
+import {
+  type AbsenceReason,
+  explainAbsence,
+  listNodesThatLostContact,
+} from './absence.ts';
 import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from './corosync-unreachable.ts';
 import {
   type ClusterEvent,
@@ -47,6 +51,7 @@ const DEPARTURE_LOG_MESSAGES: Readonly<Record<AbsenceReason, string>> = {
   isolatedAndReset: 'Node was isolated and reset',
   crashed: 'Node crashed',
   isolated: 'Node was isolated',
+  lostContact: 'Nodes lost contact with each other',
   paused: 'Corosync was paused on a node',
   corosyncExited: 'Node left because Corosync exited',
   leftUnexpectedly: 'Node left unexpectedly',
@@ -80,8 +85,11 @@ function toLogEntry(
         ? ['Node joined', { node: joined }]
         : ['Membership changed', { left, joined }];
     }
-    case 'loss':
-      return [getDepartureLogMessage(event), { node: event.node.name }];
+    case 'loss': {
+      const node =
+        joinNames(listNodesThatLostContact(getAbsence(event))) || event.node.name;
+      return [getDepartureLogMessage(event), { node }];
+    }
     case 'links':
       return [
         event.connected ? 'Link up' : 'Link down',

@@ -30,6 +30,7 @@ const isOneOf = (...values: readonly unknown[]): Validator =>
 
 const EVIDENCE_FIELDS: FieldValidators = {
   ownRecord: isOneOf('isolated', 'paused', 'corosyncExited', 'missing'),
+  equalPartition: optional(isNodeList),
   failedLinks: optional(isNumberList),
   restartedAt: optional(isTimestampMs),
   ranUntil: optional(isTimestampMs),

@@ -134,6 +134,8 @@ export function suggestCommandForAbsence(
     const command = sh`journalctl -u pacemaker --since=-1h --grep=${failedStop}`;
     return isBack ? runOnNode(command) : command;
   }
+  if (reason === 'lostContact')
+    return 'journalctl -u corosync --since=-1h   # compare it with the other side';
   if (reason === 'fenced')
     return `${sh`stonith_admin --history ${node.name} --verbose`}   # shows who asked for it`;
   if (!isBack && node.id !== localId)

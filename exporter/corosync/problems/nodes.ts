@@ -1,4 +1,4 @@
-import type { Absence } from '../../model/absence.ts';
+import { type Absence, listNodesThatLostContact } from '../../model/absence.ts';
 import type { CheckDefinition } from '../../model/check.ts';
 import { getAbsence, isNodeFailure } from '../../model/event.ts';
 import { isNodeReachable } from '../../model/link.ts';
@@ -145,8 +145,11 @@ type FailureInputs = FinderInputs<
   | 'localLinkFaults'
 >;
 
-/** Finds nodes that have left unexpectedly and are still away, or have just returned. */
-export function* findRecentNodeFailures(
+/**
+ * Finds nodes that have left unexpectedly and are still away, or have just returned. A mutual loss
+ * of contact is reported for both sides, as it was while it lasted.
+ */
+export function findRecentNodeFailures(
   state: FailureInputs,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
@@ -158,6 +161,7 @@ export function* findRecentNodeFailures(
     isAlone ||
     (peerHistoryWaitSeconds !== undefined &&
       ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
+  const problemsByNodeId = new Map<number, Problem>();
   for (const { node, lastFailureAt, failureAgeSeconds } of membershipStats) {
     if (failureAgeSeconds === undefined) continue;
     const failure = state.events
@@ -175,15 +179,27 @@ export function* findRecentNodeFailures(
     // A crash that no node saw is detected only after the return.
     const ageSeconds = Math.min(failureAgeSeconds, (state.time - rejoinedAt) / 1000);
     if (!isAway && ageSeconds >= AFTER_RETURN_SECONDS) continue;
+    const bothSides = listNodesThatLostContact(absence);
+    const recovery = `${bothSides.length > 0 ? 'contact' : node.name} is back. Earlier, `;
     const details = {
-      cause: `${isMember ? `${node.name} is back. Earlier, ` : ''}${describeAbsence(absence, state.time)}`,
+      cause: `${isMember ? recovery : ''}${describeAbsence(absence, state.time)}`,
       command: suggestCommandForAbsence(absence, state.localId, isMember),
     };
-    yield createProblem(check, getNodeMetricLabels(node), {
+    const options = {
       ...(isAway ? leadWithIsolatingFault(state, details) : details),
       forSeconds: awaitsPeers(failureAgeSeconds)
         ? PEER_HISTORY_WAIT_SECONDS
         : undefined,
-    });
+    };
+    // A failure of a node itself says more than its loss of contact.
+    for (const each of [
+      ...bothSides.filter(({ id }) => !problemsByNodeId.has(id)),
+      node,
+    ])
+      problemsByNodeId.set(
+        each.id,
+        createProblem(check, getNodeMetricLabels(each), options),
+      );
   }
+  return problemsByNodeId.values();
 }

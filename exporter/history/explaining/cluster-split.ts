@@ -1,4 +1,8 @@
-import { type ReconstructedRing, ringsShareAMember } from './rings.ts';
+import {
+  createRingHasMemberPredicate,
+  type ReconstructedRing,
+  ringsShareAMember,
+} from './rings.ts';
 
 /**
  * How long the other nodes must have had quorum without a node, after a network failure that
@@ -37,6 +41,24 @@ export function wereOtherNodesSplitWithoutQuorum(
       [...running].some((id) => !ring.members.includes(id)) ||
       ringsWithoutQuorum.some((other) => !ringsShareAMember(ring, other)),
   );
+}
+
+/**
+ * Returns the members of the primary partition that a node left after `lastRing`, if its own side
+ * was as large and kept quorum too. Which of the sides is the primary one then means nothing.
+ */
+export function findEqualPartition(
+  nodeId: number,
+  lastRing: ReconstructedRing,
+  rings: readonly ReconstructedRing[],
+  primaryRings: readonly ReconstructedRing[],
+): readonly number[] | undefined {
+  const own = rings
+    .slice(lastRing.index + 1)
+    .find(createRingHasMemberPredicate(nodeId));
+  const other = primaryRings.find(({ index }) => index > lastRing.index);
+  if (!own?.quorate || !other || ringsShareAMember(own, other)) return undefined;
+  return own.members.length === other.members.length ? other.members : undefined;
 }
 
 /** Whether a ring has lasted for `REJOIN_AFTER_SPLIT_GRACE_MS` at the local time `now`. */

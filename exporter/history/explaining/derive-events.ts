@@ -6,11 +6,12 @@ import {
 import type { Node } from '../../model/node.ts';
 import type { ClockOffsetMsByBootId } from '../exchanging/clock-offset.ts';
 import type { MembershipRecord } from '../membership-record.ts';
-import { REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split.ts';
+import { findEqualPartition, REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split.ts';
 import { createPastNodeResolver, type PastNodeResolver } from './node-names.ts';
 import { findNodeOutages, type NodeOutage } from './node-outages.ts';
 import {
   createRingHasMemberPredicate,
+  followsCorosyncRestart,
   type ReconstructedRing,
   reconstructRingsFromRecords,
   ringsShareABootId,
@@ -49,12 +50,24 @@ export function deriveMembershipEvents(
     findNodeOutages(id, rings, primaryRings, now),
   );
   const resolvePastNode = createPastNodeResolver(rings, resolveNode);
+  const addEqualPartition = (outage: NodeOutage): NodeOutage => {
+    const { kind, nodeId, lastRing, evidence } = outage;
+    const ids =
+      kind === 'isolated' && findEqualPartition(nodeId, lastRing, rings, primaryRings);
+    if (!ids) return outage;
+    const equalPartition = ids
+      .map((each) => resolvePastNode(each, lastRing))
+      .map(({ id, name }) => ({ id, name }));
+    return { ...outage, evidence: { ...evidence, equalPartition } };
+  };
   const graceEndsAt =
     (primaryRings.at(-1)?.startedAt ?? -Infinity) + REJOIN_AFTER_SPLIT_GRACE_MS;
   return {
-    departures: outages.map((outage) =>
-      toDeparture(outage, resolvePastNode(outage.nodeId, outage.lastRing), rings),
-    ),
+    departures: outages
+      .map(addEqualPartition)
+      .map((outage) =>
+        toDeparture(outage, resolvePastNode(outage.nodeId, outage.lastRing), rings),
+      ),
     firstSeenAtByNodeId: new Map(
       [...nodeIds].map((id) => [
         id,
@@ -92,10 +105,12 @@ function findPrimaryRings(
     const overlapInTime =
       side.startedAt <= other.lastSeenAt && other.startedAt <= side.lastSeenAt;
     if (!overlapInTime || ringsShareAMember(side, other)) return false;
-    // If both sides lasted, the larger ring wins, and then the earlier one.
+    // If both sides lasted, the larger ring wins, then the one whose Corosync kept running, and
+    // then the earlier one.
     const lead =
       survivedUntil(side, other) - survivedUntil(other, side) ||
-      side.members.length - other.members.length;
+      side.members.length - other.members.length ||
+      Number(followsCorosyncRestart(other)) - Number(followsCorosyncRestart(side));
     return lead === 0 ? side.index < other.index : lead > 0;
   };
   const quorate = rings.filter((ring) => ring.quorate);

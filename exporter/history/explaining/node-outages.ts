@@ -14,6 +14,7 @@ import {
 import { readRecordsOfEndedBoot, readRecordsOfReturnedNode } from './own-records.ts';
 import {
   createRingHasMemberPredicate,
+  followsCorosyncRestart,
   type ReconstructedRing,
   ringsShareABootId,
 } from './rings.ts';
@@ -192,7 +193,7 @@ function findGaps(
 /**
  * Turns a period in which the cluster ran without a node into an outage, and determines how
  * the node left. Returns undefined if the node only lost quorum along with the others, and
- * rejoined promptly.
+ * rejoined promptly, or if only a Corosync that was starting has missed it.
  */
 function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   const { nodeId, rings, recorded, restarts } = inputs;
@@ -233,6 +234,8 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   if (isBackInSameBoot ? signals.includes('corosync') : signals.length > 0)
     return { ...outage, kind: 'shutDown' };
 
+  if (!witnessRing && beginsWithStartupRing(gap) && !findLastingRing(gap, inputs))
+    return undefined;
   const confirmingRing = findRingThatConfirmsFailure(gap, inputs);
   if (!confirmingRing)
     return isBackInSameBoot ? undefined : { ...outage, kind: 'left' };
@@ -263,9 +266,11 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
  * as a whole, and the order in which the nodes left and returned means nothing.
  */
 function findRingThatConfirmsFailure(
-  { lastRing, firstRingWithout, rejoinRing }: Gap,
-  { nodeId, rings, primaryRings, now }: OutageInputs,
+  gap: Gap,
+  inputs: OutageInputs,
 ): ReconstructedRing | undefined {
+  const { lastRing, firstRingWithout, rejoinRing } = gap;
+  const { nodeId, rings } = inputs;
   if (!firstRingWithout.quorate) return undefined;
   // After a stop of the cluster, the first nodes to start only miss those that start later.
   const wereOthersStopped = rings
@@ -283,15 +288,28 @@ function findRingThatConfirmsFailure(
     lastRing.index + 1,
     rejoinRing && rejoinRing.index + 1,
   );
-  if (!wereOtherNodesSplitWithoutQuorum(nodeId, lastRing, laterRings))
-    return firstRingWithout;
-  return laterRings.find(
-    (ring) =>
-      ring !== rejoinRing &&
-      primaryRings.includes(ring) &&
-      hasRingOutlastedRejoinGrace(ring, rings, now),
-  );
+  return wereOtherNodesSplitWithoutQuorum(nodeId, lastRing, laterRings)
+    ? findLastingRing(gap, inputs)
+    : firstRingWithout;
 }
+
+/** Every Corosync starts in a ring of its own, which is quorate if the votes of one node suffice. */
+const beginsWithStartupRing = ({ lastRing, firstRingWithout: ring }: Gap): boolean =>
+  ring.quorate &&
+  ring.members.length === 1 &&
+  (followsCorosyncRestart(ring) || !ringsShareABootId(lastRing, ring));
+
+/** Returns the first primary ring of a gap that has left the missing node enough time to join. */
+const findLastingRing = (
+  { lastRing, rejoinRing }: Gap,
+  { rings, primaryRings, now }: OutageInputs,
+): ReconstructedRing | undefined =>
+  rings
+    .slice(lastRing.index + 1, rejoinRing?.index)
+    .find(
+      (ring) =>
+        primaryRings.includes(ring) && hasRingOutlastedRejoinGrace(ring, rings, now),
+    );
 
 /**
  * Returns the ring in which the other nodes lost contact with a node. If quorum was lost with

@@ -55,6 +55,10 @@ export const ringsShareAMember = (
   b: ReconstructedRing,
 ): boolean => a.members.some((id) => b.members.includes(id));
 
+/** Whether each node that recorded a ring had just restarted its Corosync. */
+export const followsCorosyncRestart = ({ records }: ReconstructedRing): boolean =>
+  records.every(({ corosyncRestarted }) => corosyncRestarted);
+
 /**
  * Combines membership records into rings, ordered and dated by the local clock. All members
  * see a ring form at the same moment, so their records also reveal their clock offsets.

@@ -4,8 +4,9 @@ import {
   findMemberNodes,
 } from '../../../corosync/membership.ts';
 import type { CorosyncState } from '../../../corosync/state.ts';
+import { type Absence, listNodesThatLostContact } from '../../../model/absence.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
-import { getDepartureKind, isNodeFailure } from '../../../model/event.ts';
+import { type ClusterEvent, getAbsence, isNodeFailure } from '../../../model/event.ts';
 import {
   getNodeMetricLabels,
   type Node,
@@ -26,10 +27,14 @@ import {
   type LinkQualityFaultKind,
 } from '../quality/faults.ts';
 import type { LinkLatencyLimit } from '../quality/limits.ts';
-import { isFaultStillRecurring } from '../quality/recurrence.ts';
+import {
+  isFaultStillRecurring,
+  NETWORK_FAULT_LOOKBACK_SECONDS,
+} from '../quality/recurrence.ts';
 
 /** One drop-out can be a replugged cable. `CorosyncNodeVanished` reports that. */
 const MIN_DROP_OUTS = 2;
+const SHOW_LINK_STATISTICS = 'ip -statistics -statistics link';
 
 /**
  * The alert delay for a fault of one pair in a larger cluster. A node's fault looks like that
@@ -200,20 +205,49 @@ export function* findNodesDroppingOut(
   >,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
-  for (const node of findMemberNodes(state)) {
-    const isolations = state.peerReports[node.id]?.linkQuality?.networkIsolations ?? 0;
-    if (isolations < MIN_DROP_OUTS) continue;
-    const agesSeconds = state.events
-      .filter(isNodeFailure)
-      .filter(
-        (each) => each.node.id === node.id && getDepartureKind(each) !== 'crashed',
-      )
-      .map(({ time, until = time }) => (state.time - until) / 1000);
-    if (!isFaultStillRecurring(agesSeconds, MIN_DROP_OUTS)) continue;
-    yield createProblem(check, getNodeMetricLabels(node), {
-      cause:
-        'its links went down at least twice within an hour while its Corosync kept running, as on a saturated or faulty network',
-      command: `${wrapCommandInSshIfRemote(node, state.localId, 'ip -statistics -statistics link')}   # look for heavy traffic, drops and carrier changes`,
-    });
+  const members = findMemberNodes(state);
+  const dropOuts = members.flatMap(({ id }) => {
+    const isolations = state.peerReports[id]?.linkQuality?.networkIsolations ?? 0;
+    return isolations < MIN_DROP_OUTS
+      ? []
+      : listRecurringDropOuts(id, state.events, state.time);
+  });
+  for (const node of members) {
+    if (dropOuts.some((each) => hasLostContact(node.id, each)))
+      yield createProblem(check, getNodeMetricLabels(node), {
+        cause:
+          'the nodes lost contact with each other at least twice within an hour while Corosync kept running. The fault can be on either side or between them',
+        command: `${SHOW_LINK_STATISTICS}   # on each node, look for heavy traffic, drops and carrier changes`,
+      });
+    else if (dropOuts.some((each) => each.node.id === node.id))
+      yield createProblem(check, getNodeMetricLabels(node), {
+        cause:
+          'its links went down at least twice within an hour while its Corosync kept running, as on a saturated or faulty network',
+        command: `${wrapCommandInSshIfRemote(node, state.localId, SHOW_LINK_STATISTICS)}   # look for heavy traffic, drops and carrier changes`,
+      });
   }
+}
+
+const hasLostContact = (nodeId: number, absence: Absence): boolean =>
+  listNodesThatLostContact(absence).some(({ id }) => id === nodeId);
+
+/** Lists a node's recent failures other than crashes, unless they have stopped recurring. */
+function listRecurringDropOuts(
+  nodeId: number,
+  events: readonly ClusterEvent[],
+  now: number,
+): readonly Absence[] {
+  const getAgeSeconds = ({ time, until = time }: Absence): number =>
+    (now - until) / 1000;
+  const absences = events
+    .filter(isNodeFailure)
+    .map(getAbsence)
+    .filter((each) => each.node.id === nodeId || hasLostContact(nodeId, each))
+    .filter(
+      (each) =>
+        each.kind !== 'crashed' && getAgeSeconds(each) < NETWORK_FAULT_LOOKBACK_SECONDS,
+    );
+  return isFaultStillRecurring(absences.map(getAgeSeconds), MIN_DROP_OUTS)
+    ? absences
+    : [];
 }
