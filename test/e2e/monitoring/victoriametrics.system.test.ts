@@ -52,7 +52,7 @@ async function post(path: string, body: string): Promise<string> {
   return (await collectOutput(lab.spawnOutside('curl', args))).stdout;
 }
 
-test('old losses of quorum do not count as flapping after a gap in the scrapes', async () => {
+test('old losses of quorum raise no alert after a gap in the scrapes', async () => {
   // Older than any range of the rules, so that the next test does not see this cluster.
   const resumedAt = Math.floor(Date.now() / 1000) - 3 * 86_400;
   const lines = [];
@@ -66,6 +66,8 @@ test('old losses of quorum do not count as flapping after a gap in the scrapes',
           `up{cluster="${cluster}"} 1`,
           `corosync_up{cluster="${cluster}"} 1`,
           `corosync_quorum_transitions_total{cluster="${cluster}",to="inquorate"} ${losses}`,
+          `corosync_library_connects_total{cluster="${cluster}",library="quorum"} 1`,
+          `corosync_quorum_quorate{cluster="${cluster}"} 1`,
         ])
           lines.push(`${sample} ${1000 * (resumedAt + second)}`);
   await post('import/prometheus', lines.join('\n'));
@@ -82,15 +84,18 @@ test('old losses of quorum do not count as flapping after a gap in the scrapes',
   };
   await expect
     .poll(() => listClusters('{cluster=~"calm|flapping"}'), { interval: 1_000 })
-    .toHaveLength(6);
+    .toHaveLength(10);
 
   const firing = [];
   for (const { alert, expr } of readRules('config/alerts.yml'))
     for (const cluster of await listClusters(expr)) firing.push(`${alert} ${cluster}`);
-  expect(firing).toEqual(['CorosyncQuorumFlapping flapping']);
+  expect(firing).toEqual([
+    'CorosyncQuorumFlapping flapping',
+    'CorosyncQuorumInterrupted flapping',
+  ]);
 });
 
-test('vmalert notifies a loss of quorum with the shipped rules', async () => {
+test('vmalert notifies a loss of quorum, and then the interruption', async () => {
   const alertmanager = new Alertmanager(lab);
   const flags = [
     `-rule=${resolve('config/alerts.yml')}`,
@@ -110,4 +115,9 @@ test('vmalert notifies a loss of quorum with the shipped rules', async () => {
     / Cause: .+\. Next step, on node\d: \S/,
   );
   expect(findTextDefects(alert)).toEqual([]);
+
+  lab.heal();
+  await expect
+    .poll(() => alertmanager.findDelivery('CorosyncQuorumInterrupted')?.annotations)
+    .toMatchObject({ summary: 'production: quorum was interrupted' });
 });
