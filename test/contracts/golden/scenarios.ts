@@ -397,5 +397,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('0.9.0'),
   ...createUpgradeScenarios('1.0.0'),
   ...createUpgradeScenarios('1.0.1'),
+  ...createUpgradeScenarios('1.0.2'),
   ...Object.entries(lockScenarios),
 ];
