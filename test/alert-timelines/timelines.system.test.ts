@@ -171,8 +171,8 @@ test('the isolation of one of two nodes is no interruption, also if the other th
   );
 });
 
-test('the oracle notices that the rules of 1.0.1 miss a short loss', () => {
-  const rules = 'test/contracts/released-rules/1.0.1/alerts.yml';
+test('the oracle notices that the rules of 1.0.2 miss a short loss', () => {
+  const rules = 'test/contracts/released-rules/1.0.2/alerts.yml';
   const [outcome] = testTimelines(rules, [createTimeline([createStall(3, 400, 5)])]);
   expect(outcome?.violations).toMatchObject([{ kind: 'missed', subject: INTERRUPTED }]);
 });
