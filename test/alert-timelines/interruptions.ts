@@ -53,7 +53,7 @@ function findScrape(
 }
 
 /** Whether some node has recently lost quorum, and Prometheus has seen none that kept it. */
-export function isInterrupted(evidence: Evidence, time: number): boolean {
+function isInterrupted(evidence: Evidence, time: number): boolean {
   const { size } = evidence.timeline;
   const span = before(time, RANGE);
   const others = listIds(size).filter((id) => !losesQuorum(evidence, id, span));
@@ -62,6 +62,18 @@ export function isInterrupted(evidence: Evidence, time: number): boolean {
     others.every((id) => findScrape(evidence, id, span, isQuorate) === undefined)
   );
 }
+
+/** Whether an alert has no reason. One that has expired while Prometheus was down may resume. */
+export const isFalseInterruption = (
+  evidence: Evidence,
+  { firedAt: time }: AlertPeriod,
+): boolean =>
+  !isInterrupted(evidence, time) &&
+  !selectAlerts(evidence, INTERRUPTED).some(
+    ({ firedAt, lastFiredAt }) =>
+      time < firedAt + DURATION &&
+      !holdsThroughout(evidence, { from: lastFiredAt, to: time }, isWatched),
+  );
 
 /** Whether the alert has outlasted both its duration and the last loss. */
 export const outlastsInterruption = (

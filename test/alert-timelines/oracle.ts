@@ -27,7 +27,7 @@ import type { State } from './ground-truth.ts';
 import {
   checkInterruptions,
   INTERRUPTED,
-  isInterrupted,
+  isFalseInterruption,
   listDueInterruptions,
   outlastsInterruption,
 } from './interruptions.ts';
@@ -191,7 +191,7 @@ function isFalse(evidence: Evidence, alert: AlertPeriod): boolean {
     case ISOLATED:
       return countRecent(isIsolated(getNodeId(alert))) === 0;
     case INTERRUPTED:
-      return !isInterrupted(evidence, alert.firedAt);
+      return isFalseInterruption(evidence, alert);
     case FLAPPING: {
       const span = before(alert.firedAt, 300 + lag);
       return listSteadyIds(evidence, span, isRunning).some(
