@@ -6,7 +6,11 @@ import {
   listResourceEvents,
 } from './lookup.ts';
 import { sortNewestFirst } from './parse/operations.ts';
-import { isFenceDevice, isWantedButNotServing } from './resource-status.ts';
+import {
+  isFenceDevice,
+  isResourceUnavailable,
+  isWantedButNotServing,
+} from './resource-status.ts';
 import type { PacemakerState, VanishedInstance } from './state.ts';
 
 /**
@@ -25,7 +29,7 @@ export const addEventsMissingFromCrmMon = (
     ...listDuplicateEvents(state, previous),
     ...(previous ? listConfirmedDuplicates(state, previous) : []),
     ...(previous ? listCorrectedDuplicates(state, previous) : []),
-    ...listExpiredFailures(state, previous),
+    ...(previous ? listExpiredFailures(state, previous) : []),
   ]),
 });
 
@@ -136,10 +140,13 @@ function listCorrectedDuplicates(
  */
 const listExpiredFailures = (
   state: PacemakerState,
-  previous: PacemakerState | undefined,
+  previous: PacemakerState,
 ): ResourceManagerEvent[] =>
-  (previous?.events ?? []).filter((event) => {
+  previous.events.filter((event) => {
     if (event.kind !== 'failed') return false;
+    // After a cleanup, a resource that has recovered looks stopped until it has been probed.
+    const before = findResourceById(previous, event.resource);
+    if (!before || !isResourceUnavailable(before)) return false;
     const resource = findResourceById(state, event.resource);
     return (
       resource !== undefined &&

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/retained-events.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import { StatusChangeDetector } from '../../../exporter/collectors/pacemaker/status-changes.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { assess } from './assess.ts';
 
@@ -44,4 +45,24 @@ test('only the failures of existing resources are kept', () => {
   ] as const;
   const state = buildPacemaker([buildResource('web', [])]);
   expect(addEventsMissingFromCrmMon(state, { ...state, events }).events).toEqual([]);
+});
+
+test.each([
+  ['has recovered starts no outage', ['node1'], 'moving', []],
+  ['is down continues its outage', [], 'on no online node', ['unavailable']],
+])('the cleanup of a service that %s', (_, nodes, text, changes) => {
+  const before = buildPacemaker([buildResource('web', nodes)], {
+    events: [{ kind: 'failed', time: 1, resource: 'web', node: 'node1', reason: '' }],
+  });
+  const probing = addEventsMissingFromCrmMon(
+    buildPacemaker([buildResource('web', [])], { isSimulationPending: true }),
+    before,
+  );
+  expect(assess(probing).services[0]?.status.text).toBe(text);
+  const detector = new StatusChangeDetector();
+  expect(
+    [before, probing]
+      .flatMap((state) => detector.update(state, 2))
+      .map(({ kind }) => kind),
+  ).toEqual(changes);
 });
