@@ -72,3 +72,15 @@ test('a failed instance that crm_mon shows as promoted is a duplicate only if it
   expect(listDuplicates(['start', 0], ['monitor', 8])).toHaveLength(2);
   expect(listDuplicates(['promote', 0], ['monitor', 1])).toHaveLength(2);
 });
+
+test.each(['orphaned', 'removed'])(
+  'a resource that is %s is listed only while it is blocked',
+  (flag) => {
+    const isListed = (blocked: boolean) => {
+      const job = `<resource id="job" ${flag}="true" blocked="${blocked}"/>`;
+      const xml = readRecordedXml('healthy-status').replace('</resources>', `${job}$&`);
+      return parsePacemakerStatus(xml)?.resources.some(({ id }) => id === 'job');
+    };
+    expect([true, false].map(isListed)).toEqual([true, false]);
+  },
+);

@@ -125,3 +125,19 @@ test('a resource that a failed stop has blocked is not called unmanaged', () => 
     'PacemakerResourceDown',
   ]);
 });
+
+test('a deleted resource that cannot stop is blocked, and a hanging shutdown names it', () => {
+  const cluster = new Scheduler({ resources: primitive('job') });
+  cluster.runCommand(
+    'crm_attribute --lifetime reboot --node node1 --name shutdown --update 1',
+  );
+  cluster.settle('--op-inject=job_stop_0@node1=1');
+  cluster.runCommand('crm_resource --delete --resource job --resource-type primitive');
+  expect(cluster.assess().problems).toMatchObject([
+    {
+      check: { id: 'PacemakerNodeShuttingDown' },
+      cause: expect.stringContaining('cannot stop job'),
+    },
+    { check: { id: 'PacemakerResourceDown', variant: 'blocked' } },
+  ]);
+});

@@ -83,14 +83,18 @@ function* walkResources(
   inherited: Inherited,
 ): Generator<readonly [XmlElement, Inherited]> {
   for (const element of listChildren(parent)) {
-    const { tagName, attributes } = element;
+    const { tagName } = element;
     if (tagName === 'replica') yield* walkResources(element, inherited);
     else if (tagName !== 'resource')
       yield* walkResources(element, inheritFrom(element, inherited));
-    else if (!isCrmMonTrue(attributes.removed ?? attributes.orphaned))
-      yield [element, inherited];
+    else if (isConfiguredOrBlocked(element)) yield [element, inherited];
   }
 }
+
+/** A deleted resource matters only if it cannot stop, which keeps its node from shutting down. */
+const isConfiguredOrBlocked = ({ attributes }: XmlElement): boolean =>
+  !isCrmMonTrue(attributes.removed ?? attributes.orphaned) ||
+  isCrmMonTrue(attributes.blocked);
 
 /**
  * Returns the settings that resources inherit from an enclosing `group`, `clone` or `bundle`
