@@ -322,22 +322,41 @@ describe('a failover needs working fencing', () => {
     expect(identities.includes('PacemakerFenceDeviceUnavailable b')).toBe(isReported);
   });
 
-  test('a device that keeps a service from failing over is not reported again', () => {
-    const nodes = [buildPacemakerNode(1, { fencedBy: [['b']] }), buildPacemakerNode(2)];
-    const state = buildPacemaker([disabled, vip], { nodes });
-    const failoverBlockers = findFailoverBlockers(state, {
-      node: 'node1',
-      causes: new Map(),
-      quorate: true,
-    });
-    const { problems } = assess(state, () => ({
-      blockedResources: ['vip'],
-      failoverBlockers,
-    }));
-    expect(problems.map(formatIdentity)).toEqual([
-      'PacemakerFailoverNotReady vip node1',
-    ]);
-  });
+  test.each<[string, PacemakerResource, boolean]>([
+    ['is disabled', disabled, true],
+    [
+      'has failed',
+      device('b', { active: [], cause: { kind: 'failed', name: 'b' } }),
+      true,
+    ],
+    [
+      'waits for a node in standby',
+      device('b', { active: [], cause: { kind: 'standby', name: 'node2' } }),
+      false,
+    ],
+  ])(
+    'a device that prevents a failover has its own alert only for a fault: it %s',
+    (_, b, isReported) => {
+      const nodes = [
+        buildPacemakerNode(1, { fencedBy: [['b']] }),
+        buildPacemakerNode(2),
+      ];
+      const state = buildPacemaker([b, vip], { nodes });
+      const failoverBlockers = findFailoverBlockers(state, {
+        node: 'node1',
+        causes: new Map(),
+        quorate: true,
+      });
+      const { problems } = assess(state, () => ({
+        blockedResources: ['vip'],
+        failoverBlockers,
+      }));
+      expect(problems.map(formatIdentity)).toEqual([
+        ...(isReported ? ['PacemakerFenceDeviceUnavailable b'] : []),
+        'PacemakerFailoverNotReady vip node1',
+      ]);
+    },
+  );
 
   test('a stopped device is down only if it cannot run, because Pacemaker still uses it', () => {
     const cause = { kind: 'failed', name: 'b' } as const;

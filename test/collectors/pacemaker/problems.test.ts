@@ -177,6 +177,17 @@ describe('findings of the simulation', () => {
     );
   });
 
+  test('a database that has lost its only replica is degraded, and cannot fail over', () => {
+    const state = buildPacemaker([buildResource('db', ['node1*'], { clone: 'all' })], {
+      findings: parseSimulatedResourceRisks('<failed resource="db" node="node2"/>'),
+    });
+    const { problems } = assess(state, () => ({ blockedResources: ['db'] }));
+    expect(problems.map(formatIdentity).sort()).toEqual([
+      'PacemakerCloneDegraded/stopped db node2',
+      'PacemakerFailoverNotReady db node1',
+    ]);
+  });
+
   test('a resource that is not cloned is never a degraded clone', () => {
     const finding = 'failed resource="vip" node="node3"';
     expect(list(finding, buildResource('vip', ['node1']))).toEqual([]);

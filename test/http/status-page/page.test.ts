@@ -360,7 +360,7 @@ describe('Pacemaker and fencing', () => {
     expect(summary).not.toContain(ALL_READY);
   });
 
-  test('a disabled fence device with a known target is reported through its services', () => {
+  test('a disabled fence device with a known target is reported with its services', () => {
     const nodes = [
       buildPacemakerNode(1, { fencedBy: [['ipmi1']] }),
       buildPacemakerNode(2),
@@ -378,7 +378,10 @@ describe('Pacemaker and fencing', () => {
         cause: { kind: 'disabled', name: 'ipmi1', device: 'ipmi1' },
       }),
     );
-    expect(checkIds).toEqual(['PacemakerFailoverNotReady']);
+    expect(checkIds).toEqual([
+      'PacemakerFenceDeviceUnavailable',
+      'PacemakerFailoverNotReady',
+    ]);
     expect(summary).toContain('its fence device is unusable because ipmi1 is disabled');
   });
 });

@@ -12,8 +12,8 @@ import { findWhyResourceIsDown, isResourceConfirmedDown } from '../resource-stat
 import type { PacemakerState } from '../state.ts';
 
 /**
- * Reports the fence devices that have failed or are disabled. A device is skipped if it is
- * already reported as the reason why a service cannot fail over.
+ * Reports the fence devices that have failed or are disabled. A device that only lacks a node
+ * to run on is skipped if a failover check names it, because that check waits for planned work.
  */
 export const findUnavailableFenceDevices = memoizeFinder(function* (
   { state, services }: ServiceAssessment,
@@ -22,8 +22,10 @@ export const findUnavailableFenceDevices = memoizeFinder(function* (
   if (!state.fencingEnabled || state.maintenance) return;
   const alreadyReported = new Set(services.map(({ status }) => status.device));
   for (const device of listFenceDevices(state)) {
-    if (alreadyReported.has(device.id)) continue;
     const cause = device.disabledBy ?? findWhyResourceIsDown(device, state);
+    const hasOwnFault =
+      device.disabled || cause.kind === 'failed' || cause.kind === 'retrying';
+    if (!hasOwnFault && alreadyReported.has(device.id)) continue;
     if (
       !device.disabled &&
       !isResourceConfirmedDown(device, state) &&

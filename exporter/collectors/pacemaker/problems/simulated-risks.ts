@@ -23,13 +23,12 @@ export function findRebootRiskAndCloneProblems(
   state: PacemakerState,
   services: readonly ServiceWithStatus[],
 ): Problem[] {
-  // The problem of such a service usually has the same cause as its degraded clone.
+  // An outage usually has the same cause as the degraded clone. The other problems of a service
+  // have a longer delay, and must not hide it.
   const withOwnProblem = new Set(
     services.flatMap(({ resources, status }) => {
       const { level } = LEVEL_AND_TEXT_BY_STATUS_KIND[status.kind];
-      return level === 'bad' || level === 'warning'
-        ? resources.map(({ id }) => id)
-        : [];
+      return level === 'bad' ? resources.map(({ id }) => id) : [];
     }),
   );
   const isRedundant = ({ kind, resource }: SimulatedResourceRisk): boolean =>
