@@ -102,6 +102,44 @@ test.each([
   },
 );
 
+test.each([
+  ['has no host list', [], /pcmk_host_list/],
+  [
+    'has failed to fence',
+    [{ kind: 'fencingFailed', node: 'node1', by: 'node2', time: 1 }],
+    /--history node1/,
+  ],
+] as const)(
+  'the steps need --accept-unknown if the fence device %s',
+  (_, events, nextStep) => {
+    const power = buildResource('power', ['node2'], {
+      agent: 'stonith:fence_xvm',
+      targets: 'unknown',
+    });
+    const nodes = [1, 2].map((id) => buildPacemakerNode(id, { fencedBy: [['power']] }));
+    const state = buildCluster({
+      nodes: 2,
+      pacemaker: buildPacemaker([...web, power], {
+        reboot: buildProof(),
+        nodes,
+        events,
+      }),
+      notReady: { 1: ['vip', 'nginx'] },
+      cause: { kind: 'quorumAfterFailure' },
+    });
+    expect(decideReboot(state)).toMatchObject({
+      code: 'PacemakerFailoverUnknown',
+      nextStep: expect.stringMatching(nextStep),
+      procedure: undefined,
+    });
+    expect(
+      decideReboot(state, 'node1', { acceptsUnknown: true }).procedure,
+    ).toBeDefined();
+    // node2 has nothing to stop.
+    expect(decideReboot(state, 'node2').code).toBe('CorosyncOneVoteFromQuorumLoss');
+  },
+);
+
 test('the only node gets its steps, although its services have nowhere to go', () => {
   const reboot = buildProof('<stops resource="vip"/>');
   const state = buildCluster({

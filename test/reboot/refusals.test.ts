@@ -14,7 +14,12 @@ import { failingChecksBlocker } from '../../exporter/reboot/failing-checks.ts';
 import type { RebootCircumstances } from '../../exporter/reboot/question.ts';
 import { findRefusal } from '../../exporter/reboot/verdicts.ts';
 import { buildRebootQuestion, decideReboot } from '../support/reboot.ts';
-import { buildCluster, buildPacemaker, buildPacemakerNode } from '../support/states.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../support/states.ts';
 
 /** How a situation differs from a healthy cluster in which node1 asks about itself. */
 interface Situation extends Partial<RebootCircumstances> {
@@ -122,6 +127,16 @@ const cases: Readonly<
 /** The situations for the blockers of the collectors, whose own tests cover their codes. */
 const componentSituations: readonly Situation[] = [
   { cluster: { pacemaker: buildPacemaker([], { isSimulationPending: true }) } },
+  {
+    cluster: {
+      nodes: 2,
+      pacemaker: buildPacemaker(
+        [buildResource('web', ['node1'])],
+        { events: [{ kind: 'fencingFailed', node: 'node1', by: 'node2', time: 1 }] },
+        2,
+      ),
+    },
+  },
 ];
 /** The subjects of the blockers that only announce. */
 const NEVER_REFUSING = ['the guests of Proxmox VE', 'the pinned services'];

@@ -104,17 +104,7 @@ export function findFailoverRisk(
   prediction: NodeFailoverPrediction | undefined,
 ): PacemakerServiceStatus | undefined {
   const blockers = prediction && indexBlockers(prediction);
-  if (!blockers?.has(resource.id)) {
-    const cause = findFencingObstacle(node, state);
-    if (!cause || isCertain(cause) || isResourceServedByOtherNode(resource, node))
-      return undefined;
-    const { text: reason, command } = explainObstacleWithNextStep(cause);
-    const rebootNextStep =
-      cause.kind === 'fencingFailed'
-        ? command
-        : `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts this device, and all resources if it unfences nodes`;
-    return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
-  }
+  if (!blockers?.has(resource.id)) return findUncertainFencing(resource, node, state);
   // A peer omits the causes if its report would otherwise be too large.
   const {
     cause: reason = `the simulation on ${node} finds no node to take over`,
@@ -128,6 +118,30 @@ export function findFailoverRisk(
   return isIntentional
     ? { kind: 'pinned', pinnedNodes: [node], reason, command }
     : { kind: 'notReady', node, reason, command, device: fenceDevice };
+}
+
+/** Returns the status `failoverUnknown` if a failover from `node` needs a fencing that might fail. */
+export function findUncertainFencing(
+  resource: PacemakerResource,
+  node: string,
+  state: PacemakerState,
+):
+  | Required<
+      Pick<
+        PacemakerServiceStatus,
+        'kind' | 'node' | 'reason' | 'command' | 'rebootNextStep'
+      >
+    >
+  | undefined {
+  const cause = findFencingObstacle(node, state);
+  if (!cause || isCertain(cause) || isResourceServedByOtherNode(resource, node))
+    return undefined;
+  const { text: reason, command } = explainObstacleWithNextStep(cause);
+  const rebootNextStep =
+    cause.kind === 'fencingFailed'
+      ? command
+      : `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts this device, and all resources if it unfences nodes`;
+  return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
 }
 
 /**

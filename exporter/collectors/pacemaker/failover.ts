@@ -116,14 +116,16 @@ function findFailoverCause(
     return lacksQuorum && state.noQuorumPolicy !== 'freeze'
       ? { kind: 'quorumAfterFailure' }
       : undefined;
+  const cannotFence = fencingObstacle && takesPrecedence(fencingObstacle, cause);
   if (lacksQuorum) {
-    const hasPeer = state.nodes.some(
-      ({ name, online }) => online && name !== failedNode,
-    );
+    const peers = state.nodes.filter(({ name }) => name !== failedNode);
+    const hasPeer = peers.some(({ online }) => online);
+    // With all nodes online, the steps for a manual reboot accept the missing vote.
+    if (cannotFence && hasPeer && peers.every(({ online }) => online))
+      return fencingObstacle;
     return { kind: hasPeer ? 'quorumAfterFailure' : 'noOtherNode' };
   }
-  if (fencingObstacle && takesPrecedence(fencingObstacle, cause))
-    return fencingObstacle;
+  if (cannotFence) return fencingObstacle;
   if (cause?.kind === 'maintenance' && cause.name === failedNode)
     return { kind: 'hostMaintenance', name: failedNode };
   // After a takeover by hand, the scheduler takes the old primary for a promoted instance.

@@ -1,3 +1,4 @@
+import { keepsQuorumWithoutNode } from '../../corosync/votequorum.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
 import {
   type InterruptedService,
@@ -6,6 +7,9 @@ import {
   SAFE,
 } from '../../model/reboot.ts';
 import type { RebootContribution } from '../collector.ts';
+import { PacemakerFailoverUnknown } from './checks/services.ts';
+import { listResourcesOnNode } from './failover.ts';
+import { findUncertainFencing } from './failover-status.ts';
 import type {
   CorosyncStateWithPacemaker,
   RebootAssumption,
@@ -15,10 +19,43 @@ import type {
 /** Pacemaker's part in the decision on a reboot. */
 export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
   productName: 'Pacemaker',
-  blockers: [{ subject: "Pacemaker's simulation", judge: judgeSimulation }],
+  blockers: [
+    { subject: "Pacemaker's simulation", judge: judgeSimulation },
+    { subject: 'fencing', judge: judgeFencingWithoutQuorum },
+  ],
   judgedInputs: ['simulation', 'localPrediction'],
   isProvenByTarget: true,
 };
+
+/**
+ * Withholds the steps for a manual reboot while fencing is uncertain, because a failed stop needs
+ * it. No health check says so: a service has one status, which names the missing vote.
+ */
+function judgeFencingWithoutQuorum(
+  cluster: CorosyncStateWithPacemaker,
+  { node: { name, id } }: RebootQuestion,
+): RebootVerdict {
+  const state = getStatusIfAvailable(cluster.pacemaker);
+  if (!state || id === undefined || cluster.members?.length === 1) return SAFE;
+  if (
+    state.noQuorumPolicy === 'ignore' ||
+    keepsQuorumWithoutNode(cluster, id) !== false
+  )
+    return SAFE;
+  const node = state.nodes.find((each) => each.id === id)?.name ?? name;
+  const [risk] = listResourcesOnNode(state, node).flatMap(
+    (resource) => findUncertainFencing(resource, node, state) ?? [],
+  );
+  if (risk === undefined) return SAFE;
+  return {
+    kind: 'unknown',
+    code: PacemakerFailoverUnknown.id,
+    reason: `Do not reboot ${name}. A stop that fails needs fencing, but ${risk.reason}.`,
+    permanent: true,
+    nextStep: risk.rebootNextStep,
+    unproven: [`whether ${name} can be fenced`],
+  };
+}
 
 const REBOOT_PHASES = ['shutdown', 'absence', 'return'];
 

@@ -358,6 +358,21 @@ describe('a failover needs working fencing', () => {
     },
   );
 
+  test('a vote that is always needed does not hide a device that the other node cannot use', () => {
+    const findDevice = (online: boolean) => {
+      const nodes = [
+        buildPacemakerNode(1, { fencedBy: [['a']] }),
+        buildPacemakerNode(2, { online }),
+      ];
+      return findFailoverBlockers(buildPacemaker([device('a'), vip], { nodes }), {
+        node: 'node1',
+        causes: new Map([['a', { kind: 'failed', name: 'a', nodes: ['node2'] }]]),
+        quorate: false,
+      })[0]?.fenceDevice;
+    };
+    expect([true, false].map(findDevice)).toEqual(['a', undefined]);
+  });
+
   test('a stopped device is down only if it cannot run, because Pacemaker still uses it', () => {
     const cause = { kind: 'failed', name: 'b' } as const;
     const state = buildPacemaker([]);
