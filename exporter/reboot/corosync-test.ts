@@ -20,15 +20,17 @@ const MAX_MESSAGE_LENGTH = 200;
  * them. Resolves to undefined if the test cannot run: without root, which alone can read the
  * key, without the path of corosync.conf, or without the program, as in a container.
  */
-export async function testCorosyncFiles(): Promise<CorosyncTestResult | undefined> {
+export async function testCorosyncFiles(
+  timeoutMs: number = TIMEOUT_MS,
+): Promise<CorosyncTestResult | undefined> {
   if (process.geteuid?.() !== 0) return undefined;
   const path = await new ConfigPathFinder().find();
   if (path === undefined) return undefined;
   // Latin-1 preserves every byte. Corosync itself reports a file that it cannot read.
   const text = await readFile(path, 'latin1').catch(() => '');
   const result =
-    (text && (await testSilentCopy(path, text).catch(() => undefined))) ||
-    (await runTest(path));
+    (text && (await testSilentCopy(path, text, timeoutMs).catch(() => undefined))) ||
+    (await runTest(path, timeoutMs));
   if (result?.outcome !== 'accepted') return result;
   const conflict = findQuorumConflict(parseCorosyncConf(text, true) ?? new Map());
   return conflict
@@ -40,6 +42,7 @@ export async function testCorosyncFiles(): Promise<CorosyncTestResult | undefine
 async function testSilentCopy(
   path: string,
   text: string,
+  timeoutMs: number,
 ): Promise<CorosyncTestResult | undefined> {
   const directory = await mkdtemp(join(tmpdir(), 'corosync-exporter-'));
   try {
@@ -47,7 +50,7 @@ async function testSilentCopy(
     await writeFile(copy, redirectLogToStderr(text), 'latin1');
     // Corosync looks for this directory beside the file.
     await symlink(join(dirname(path), 'uidgid.d'), join(directory, 'uidgid.d'));
-    const result = await runTest(copy);
+    const result = await runTest(copy, timeoutMs);
     return result?.outcome === 'rejected'
       ? {
           ...result,
@@ -69,10 +72,13 @@ function redirectLogToStderr(text: string): string {
 }
 
 /** Resolves to undefined without the program, or if it lacks the option -c, as Corosync 2 does. */
-function runTest(path: string): Promise<CorosyncTestResult | undefined> {
+function runTest(
+  path: string,
+  timeoutMs: number,
+): Promise<CorosyncTestResult | undefined> {
   const args = path === COROSYNC_CONF_PATH ? ['-t'] : ['-t', '-c', path];
   const options = {
-    timeout: TIMEOUT_MS,
+    timeout: timeoutMs,
     killSignal: 'SIGKILL',
     // cron's PATH lacks the sbin directories.
     env: { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` },

@@ -87,6 +87,11 @@ test.each([
   expect(await testCorosyncFiles()).toEqual(result);
 });
 
+test('a test that hangs has timed out, and does not count as not run', async () => {
+  install(VALID, 'exec sleep 60');
+  expect(await testCorosyncFiles(50)).toEqual({ outcome: 'timeout' });
+});
+
 test('the copy is deleted, because it can contain the key', async () => {
   const directory = install(VALID, 'exit 0');
   vi.stubEnv('TMPDIR', directory);
