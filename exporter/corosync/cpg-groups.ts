@@ -19,6 +19,8 @@ export interface CpgGroup {
   readonly members: Readonly<Record<number, number>>;
   /** The ID of the local process, or 0 if there is none. A restart of the daemon changes it. */
   readonly pid?: number;
+  /** The ID of one process on each node that has one, by node ID. */
+  readonly pids?: Readonly<Record<number, number>>;
 }
 
 /** The CPG group of Pacemaker's controller. */

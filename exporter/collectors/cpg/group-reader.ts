@@ -38,7 +38,8 @@ export class CpgGroupReader {
       const members = Object.fromEntries(Object.keys(before).map((id) => [id, 0]));
       for (const { nodeid } of processes) members[nodeid] = (members[nodeid] ?? 0) + 1;
       const pid = processes.find(({ nodeid }) => nodeid === localId)?.pid ?? 0;
-      groups.push({ name, members, pid });
+      const pids = Object.fromEntries(processes.map((each) => [each.nodeid, each.pid]));
+      groups.push({ name, members, pid, pids });
     }
     this.#groups = groups;
     return groups;
