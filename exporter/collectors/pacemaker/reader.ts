@@ -1,3 +1,4 @@
+import type { CpgGroup } from '../../corosync/cpg-groups.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import { keepsQuorumWithoutNode } from '../../corosync/votequorum.ts';
 import { createReading, UNKNOWN_COMPONENT } from '../../model/component.ts';
@@ -5,6 +6,7 @@ import type { ExceededInputLimit } from '../../model/limit.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import { classifyDaemonWithoutStatus } from '../daemon.ts';
+import { ControllerTracker } from './controller-tracker.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
 import type { NodeFailoverPrediction } from './failover-status.ts';
@@ -57,6 +59,7 @@ export class PacemakerStatusReader
   readonly #predictFailover = memoizeLast(predictFailover);
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
+  readonly #controllers = new ControllerTracker();
   readonly #changes = new StatusChangeDetector();
 
   /**
@@ -137,11 +140,13 @@ export class PacemakerStatusReader
   ): PacemakerState | 'silent' {
     if (!isStatusCurrent(status, corosync)) return 'silent';
     const { localId } = corosync;
+    this.#controllers.observeProcesses(findControllerGroup(corosync.groups)?.pids);
     const state = this.#parse(
       status.text,
       configuration,
       this.#readFile('reasons')?.text,
     );
+    if (state) this.#controllers.observeStatus(state);
     // Until Pacemaker has joined the cluster, it reports every node as offline.
     const hasJoined = state?.nodes.some(({ id, online }) => online && id === localId);
     return state && hasJoined ? state : 'silent';
@@ -163,7 +168,13 @@ export class PacemakerStatusReader
       this.#attributePattern,
       reasons,
     );
-    const state = parsed && addEventsMissingFromCrmMon(parsed, this.#previousState);
+    const state =
+      parsed &&
+      addEventsMissingFromCrmMon(
+        parsed,
+        this.#previousState,
+        this.#controllers.listUninterruptedNodes(parsed),
+      );
     this.#previousState = state;
     if (!state || haveSameGeneration(status, reasons ?? '')) return state;
     return {
@@ -190,14 +201,15 @@ export class PacemakerStatusReader
   }
 }
 
+const findControllerGroup = (groups: readonly CpgGroup[] = []): CpgGroup | undefined =>
+  groups.find(({ name }) => name === PACEMAKER_DAEMON_IDENTIFIERS.group);
+
 /** Whether a status is recent, and comes from the Pacemaker controller that runs now. */
 function isStatusCurrent(
   status: StatusFileWithLiveness,
   { groups }: CorosyncState,
 ): boolean {
-  const controllerPid = groups?.find(
-    ({ name }) => name === PACEMAKER_DAEMON_IDENTIFIERS.group,
-  )?.pid;
+  const controllerPid = findControllerGroup(groups)?.pid;
   // Corosync or the helper may be unable to name that process.
   const isSameController =
     !groups || !status.controllerPid || controllerPid === status.controllerPid;

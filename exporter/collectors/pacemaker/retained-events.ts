@@ -16,18 +16,19 @@ import type { PacemakerState, VanishedInstance } from './state.ts';
 /**
  * Returns the Pacemaker status with the events added that crm_mon does not list. These are
  * resources active on too many nodes, which Pacemaker never records, and failures that have
- * expired since the previous status.
+ * expired since the previous status. `uninterruptedNodes` are known not to have booted.
  */
 export const addEventsMissingFromCrmMon = (
   state: PacemakerState,
   previous: PacemakerState | undefined,
+  uninterruptedNodes: readonly string[] = [],
 ): PacemakerState => ({
   ...state,
   vanishedInstances: previous ? listVanishedInstances(state, previous) : [],
   events: sortNewestFirst([
     ...state.events,
     ...listDuplicateEvents(state, previous),
-    ...(previous ? listConfirmedDuplicates(state, previous) : []),
+    ...(previous ? listConfirmedDuplicates(state, previous, uninterruptedNodes) : []),
     ...(previous ? listCorrectedDuplicates(state, previous) : []),
     ...(previous ? listExpiredFailures(state, previous) : []),
   ]),
@@ -55,20 +56,23 @@ function listDuplicateEvents(
 
 /**
  * Lists the outdated instances that have proved real, as after a network split: Pacemaker has
- * stopped them, or the other instance while they kept their history. A boot erases that history.
+ * stopped them, or the other instance although their node has not booted.
  */
 const listConfirmedDuplicates = (
   state: PacemakerState,
   previous: PacemakerState,
+  uninterruptedNodes: readonly string[],
 ): ResourceManagerEvent[] =>
   previous.resources.flatMap(({ id: resource, outdated }) => {
     if (!outdated || findResourceById(state, resource)?.duplicates?.length) return [];
     const { oldNode, newNode, time } = outdated;
     const oldest = state.oldestResultTimes?.get(`${resource} ${oldNode}`) ?? Infinity;
+    // A boot erases the old results, but a quick restart of the resource overwrites them too.
+    const hasStayedUp = oldest <= time || uninterruptedNodes.includes(oldNode);
     const isReal = listResourceEvents(state, resource).some(
       ({ kind, node }) =>
         (kind === 'stopped' || kind === 'demoted') &&
-        (node === oldNode || (node === newNode && oldest <= time)),
+        (node === oldNode || (node === newNode && hasStayedUp)),
     );
     const [node = '', other = ''] = [oldNode, newNode].sort();
     return isReal ? { kind: 'duplicate', time: Date.now(), resource, node, other } : [];

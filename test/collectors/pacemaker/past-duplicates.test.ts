@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { dropFailedDuplicateInstances } from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/retained-events.ts';
 import type {
   PacemakerResource,
@@ -16,6 +17,7 @@ import {
   buildResource,
 } from '../../support/states.ts';
 import { formatIdentity } from './assess.ts';
+import { createHelperOutput } from './situation.ts';
 
 /** Builds a cluster in which both members of the group db were found on node2 and node3. */
 function buildAfterDuplicate(hours: number, duplicates: string[] = []): ClusterState {
@@ -110,12 +112,8 @@ test.each([
   ).toBe(isDuplicate);
 });
 
-/** Parses a status from each node's operations (TASK CALL SECOND). `vm` runs unless it was stopped. */
-function parseHistory(
-  node1: string[],
-  node2: string[],
-  managed = true,
-): PacemakerState {
+/** Formats a status from each node's operations (TASK CALL SECOND). `vm` runs unless it was stopped. */
+function formatHistory(node1: string[], node2: string[], managed = true): string {
   const nodes = Object.entries({ node1, node2 });
   const active = nodes
     .filter(([, all]) => all.length > 0 && !/^stop \d/.test(`${all.at(-1)}`))
@@ -129,10 +127,13 @@ function parseHistory(
       );
     return `<node name="${name}"><resource_history id="vm">${operations.join('')}</resource_history></node>`;
   });
-  return parsePacemakerStatus(`<pacemaker-result><nodes><node name="node1"/></nodes>
+  return `<pacemaker-result><nodes><node name="node1" id="1" type="member" online="true"/></nodes>
     <resources><resource id="vm" role="Started" active="true" managed="${managed}">${active.join('')}</resource></resources>
-    <node_history>${histories.join('')}</node_history></pacemaker-result>`) as PacemakerState;
+    <node_history>${histories.join('')}</node_history></pacemaker-result>`;
 }
+
+const parseHistory = (node1: string[], node2: string[], managed = true) =>
+  parsePacemakerStatus(formatHistory(node1, node2, managed)) as PacemakerState;
 
 const OLD = ['start 20 10', 'monitor 21 10'];
 const TAKEOVER = ['start 30 20', 'monitor 31 20'];
@@ -172,6 +173,31 @@ test.each<[string, string[], string[], boolean]>([
   'two instances are judged by their results if %s',
   (_, node1, node2, isDuplicate) => {
     expect(findsDuplicate(parseHistory(node1, node2))).toBe(isDuplicate);
+  },
+);
+
+test.each([
+  ['has kept running', { 1: 700 }, { 1: 700 }, 1],
+  ['is a new process', { 1: 700 }, { 1: 650 }, 0],
+  ['was not seen before', {}, { 1: 700 }, 0],
+  ['is unknown', {}, {}, 0],
+])(
+  'a quick start overwrites the old results of a node whose controller %s',
+  async (_, before, after, count) => {
+    let xml = '';
+    const reader = new PacemakerStatusReader(createHelperOutput(() => xml));
+    const read = (node1: string[], node2: string[], pids: Record<number, number>) => {
+      xml = formatHistory(node1, node2);
+      return reader.report(
+        buildCluster({ groups: [{ name: 'crmd', members: {}, pids }] }),
+      );
+    };
+    await read(OLD, [], {});
+    await read(OLD, [], before);
+    await read([], TAKEOVER, {});
+    await read(OLD, TAKEOVER, after);
+    const { events } = await read(['start 24 40'], ['stop 32 40'], after);
+    expect(events?.filter(({ kind }) => kind === 'duplicate')).toHaveLength(count);
   },
 );
 

@@ -1,0 +1,37 @@
+import type { PacemakerState } from './state.ts';
+
+/** The process IDs of Pacemaker's running controllers, by node ID. */
+type ControllerPids = Readonly<Record<number, number>>;
+
+/** Tells a node that was only cut off from one that has booted, by its controller process. */
+export class ControllerTracker {
+  #running: ControllerPids = {};
+  /** By node ID, the controller that has reported the node's results. */
+  readonly #reporting = new Map<number, number>();
+
+  /** Takes the controllers that run now. */
+  observeProcesses(pids: ControllerPids = {}): void {
+    this.#running = pids;
+  }
+
+  /** Takes a status. A node that is away, or shows outdated results, keeps its earlier controller. */
+  observeStatus({ nodes, resources }: PacemakerState): void {
+    for (const { id = 0, name, online, pending } of nodes) {
+      const pid = this.#running[id];
+      if (pid === undefined || pid === this.#reporting.get(id) || !online || pending)
+        continue;
+      if (resources.every(({ outdated }) => outdated?.oldNode !== name))
+        this.#reporting.set(id, pid);
+    }
+  }
+
+  /** Lists the names of the nodes that still run the controller which has reported their results. */
+  listUninterruptedNodes({ nodes }: PacemakerState): string[] {
+    return nodes
+      .filter(
+        ({ id = 0 }) =>
+          this.#reporting.has(id) && this.#reporting.get(id) === this.#running[id],
+      )
+      .map(({ name }) => name);
+  }
+}
