@@ -10,6 +10,7 @@ import { testMixedVersions } from './packages/mixed-versions.ts';
 import { testNpmPackage } from './packages/npm.ts';
 import { testRollingUpgrade } from './packages/rolling-upgrade.ts';
 import { testRpm } from './packages/rpm.ts';
+import { testRunbooks } from './packages/runbooks.ts';
 import { testWatchdog } from './packages/watchdog.ts';
 
 const parts: Readonly<Record<string, () => Promise<void>>> = {
@@ -36,6 +37,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-1.0.1-bookworm': () => testRollingUpgrade('bookworm', '1.0.1'),
   'upgrade-1.0.1-trixie': () => testRollingUpgrade('trixie', '1.0.1'),
   'changing-cluster': testChangingCluster,
+  runbooks: testRunbooks,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
   image: testImage,

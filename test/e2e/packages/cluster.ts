@@ -5,7 +5,8 @@ import type { Suite } from './systems.ts';
 /** The machines node1 and node2 of a Pacemaker cluster. */
 export type Cluster = readonly [Machine, Machine];
 
-const COROSYNC_CONF = `totem {
+/** The corosync.conf of both nodes. */
+export const COROSYNC_CONF = `totem {
   version: 2
   cluster_name: lab
 }
@@ -43,7 +44,8 @@ export async function withCluster(
   }
 }
 
-async function createResource(machine: Machine): Promise<void> {
+/** Disables fencing, and starts the resource "web". */
+export async function createResource(machine: Machine): Promise<void> {
   const operations =
     '<operations><op id="check" name="monitor" interval="2s"/></operations>';
   const web = `<primitive id="web" class="ocf" provider="pacemaker" type="Dummy">${operations}</primitive>`;

@@ -7,13 +7,14 @@ import { run } from './steps.ts';
 export type Suite = 'bookworm' | 'trixie';
 
 /** A selection of packages. A minimal system has neither Pacemaker nor Python. */
-export type Variant = 'minimal' | 'full' | 'pcs';
+export type Variant = 'minimal' | 'full' | 'pcs' | 'qdevice';
 
 const MINIMAL =
   'ca-certificates,systemd,systemd-sysv,dbus,procps,curl,adduser,corosync,nodejs,libstdc++6';
 const PACKAGES: Readonly<Record<Variant, string>> = {
   minimal: MINIMAL,
   pcs: `${MINIMAL},pacemaker,pacemaker-cli-utils,iproute2,pcs`,
+  qdevice: `${MINIMAL},pacemaker,pacemaker-cli-utils,iproute2,corosync-qdevice,corosync-qnetd,sbd,dlm-controld`,
   full: `${MINIMAL},pacemaker,pacemaker-cli-utils,iproute2,prometheus,ansible-core,python3-apt,rpm,dnf,zypper,createrepo-c`,
 };
 
