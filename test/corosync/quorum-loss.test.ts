@@ -82,7 +82,7 @@ test('a node that was shut down is to be started, through Pacemaker if the clust
   expect(explain(state).cause).toContain('shut down cleanly on node2');
   expect(explain(state).command).toMatch(/^ssh node2 systemctl start corosync {3}#/);
   expect(explain({ ...state, groups: pacemakerGroups }).command).toMatch(
-    /^ssh node2 systemctl start pacemaker {3}#/,
+    /^ssh node2 systemctl start pacemaker {3}#.*corosync-qdevice/,
   );
 });
 

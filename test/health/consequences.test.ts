@@ -173,7 +173,9 @@ describe('a planned absence', () => {
 
   test('is ended by starting Corosync', () => {
     const { problems } = run(0, { up: false, localId: 3, events: [shutdown] });
-    expect(problems[0]?.command).toMatch(/^systemctl start corosync /);
+    expect(problems[0]?.command).toMatch(
+      /^systemctl start corosync .*corosync-qdevice/,
+    );
   });
 
   test('defers CorosyncDown for five minutes after a clean stop', () => {

@@ -1,3 +1,4 @@
+import { START_DEPENDENT_UNITS } from '../../corosync/problems/commands.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
@@ -37,7 +38,7 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       : { services: [], nodes: [] }),
     quorumLossEffect: describeQuorumLossEffect(cluster),
     startCommand: cluster.pacemaker.isInstalled
-      ? 'systemctl start pacemaker   # like pcs cluster start or crm cluster start. Services can move to this node'
+      ? `systemctl start pacemaker   # services can move to this node. ${START_DEPENDENT_UNITS}`
       : undefined,
     // With a device, sbd survives a loss of quorum.
     watchdogSeconds: cluster.sbdTimeouts?.isDiskless

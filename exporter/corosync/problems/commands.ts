@@ -10,3 +10,7 @@ export const formatConfigDiffCommand = ({ name }: Node): string =>
 
 /** Shows why Corosync has exited. */
 export const SHOW_COROSYNC_LOG = 'journalctl -u corosync -n 30';
+
+/** Part of the comment of a command that starts Corosync. These units stop with it, but do not start with it. */
+export const START_DEPENDENT_UNITS =
+  'Also start the units corosync-qdevice and dlm, if you use them';

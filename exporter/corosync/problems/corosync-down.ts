@@ -2,7 +2,11 @@ import type { CheckDefinition } from '../../model/check.ts';
 import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../../model/corosync-unreachable.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { FinderInputs } from '../check-inputs.ts';
-import { COROSYNC_CONF_PATH, SHOW_COROSYNC_LOG } from './commands.ts';
+import {
+  COROSYNC_CONF_PATH,
+  SHOW_COROSYNC_LOG,
+  START_DEPENDENT_UNITS,
+} from './commands.ts';
 import {
   describeAbsence,
   describeMoment,
@@ -58,7 +62,7 @@ function explainStop({
     };
   const start =
     manager.startCommand ??
-    'systemctl start corosync   # services can move to this node';
+    `systemctl start corosync   # services can move to this node. ${START_DEPENDENT_UNITS}`;
   if (offlineNode?.hasRebooted)
     return {
       explanation: `${localNodeName} has booted, and Corosync is not running. It may not be enabled at boot`,

@@ -10,7 +10,11 @@ import type { ConfiguredNode } from '../config.ts';
 import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import { hasVotequorumFlag, lacksQdeviceVote } from '../votequorum.ts';
-import { formatConfigDiffCommand, SHOW_COROSYNC_LOG } from './commands.ts';
+import {
+  formatConfigDiffCommand,
+  SHOW_COROSYNC_LOG,
+  START_DEPENDENT_UNITS,
+} from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { findIsolatingFault } from './own-network.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
@@ -209,7 +213,7 @@ function diagnoseShutdown(
   // Starting Pacemaker also starts Corosync.
   const unit = hasPacemaker(state) ? 'pacemaker' : 'corosync';
   return {
-    command: `${wrapCommandInSsh(first.name, `systemctl start ${unit}`)}   # services can start or move once quorum returns. If the node is off, power it on`,
+    command: `${wrapCommandInSsh(first.name, `systemctl start ${unit}`)}   # services can start or move once quorum returns. ${START_DEPENDENT_UNITS}. If the node is off, power it on`,
   };
 }
 
