@@ -166,7 +166,13 @@ function findCurrentFailure(
     failedNodes.length > 0
       ? findLastFailure(state, id, failedNodes)
       : findLastStartOrFailure(state, id);
-  return event?.kind === 'failed' ? event : undefined;
+  if (event?.kind !== 'failed') return undefined;
+  // A refresh erases one node after the other, so a failure can outlast the start that followed it.
+  const hasRecovered = state.vanishedInstances?.some(
+    ({ resource, wasAvailable, vanishedAt }) =>
+      resource === id && wasAvailable && event.time < vanishedAt,
+  );
+  return hasRecovered ? undefined : event;
 }
 
 /**

@@ -94,8 +94,13 @@ function listVanishedInstances(
   const vanishedAt = Date.now();
   return previous.resources
     .filter(({ id }) => isInactive(id))
-    .flatMap(({ id, active }) =>
-      active.map(({ node }) => ({ resource: id, node, vanishedAt })),
+    .flatMap((resource) =>
+      resource.active.map(({ node }) => ({
+        resource: resource.id,
+        node,
+        vanishedAt,
+        wasAvailable: !isResourceUnavailable(resource),
+      })),
     )
     .concat(previous.vanishedInstances ?? [])
     .filter(

@@ -388,6 +388,8 @@ export interface VanishedInstance {
   readonly node: string;
   /** When a status first omitted it, in milliseconds since the epoch. */
   readonly vanishedAt: number;
+  /** The resource was working until then. */
+  readonly wasAvailable: boolean;
 }
 
 /** An instance that a probe has found running, and that Pacemaker has stopped since. */

@@ -66,3 +66,26 @@ test.each([
       .map(({ kind }) => kind),
   ).toEqual(changes);
 });
+
+test.each([
+  ['an old failure on another node is no outage', false, 1, 'moving'],
+  ['a new failure is an outage', false, Infinity, 'on no online node'],
+  ['the outage of a failed instance continues', true, 1, 'on no online node'],
+])('while a refresh erases one node after the other, %s', (_, failed, time, text) => {
+  const failure = {
+    kind: 'failed',
+    time,
+    resource: 'web',
+    node: 'node1',
+    reason: '',
+  } as const;
+  const active = [{ node: 'node2', promoted: false, failed }];
+  let state = buildPacemaker([buildResource('web', [], { active })]);
+  for (const events of [[failure], []]) {
+    state = addEventsMissingFromCrmMon(
+      buildPacemaker([buildResource('web', [])], { events, isSimulationPending: true }),
+      state,
+    );
+    expect(assess(state).services[0]?.status.text).toBe(text);
+  }
+});
