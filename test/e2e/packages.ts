@@ -36,6 +36,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-1.0.0-trixie': () => testRollingUpgrade('trixie', '1.0.0'),
   'upgrade-1.0.1-bookworm': () => testRollingUpgrade('bookworm', '1.0.1'),
   'upgrade-1.0.1-trixie': () => testRollingUpgrade('trixie', '1.0.1'),
+  'upgrade-1.0.2-bookworm': () => testRollingUpgrade('bookworm', '1.0.2'),
+  'upgrade-1.0.2-trixie': () => testRollingUpgrade('trixie', '1.0.2'),
   'changing-cluster': testChangingCluster,
   runbooks: testRunbooks,
   watchdog: () => testWatchdog('bookworm'),

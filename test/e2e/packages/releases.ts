@@ -11,6 +11,7 @@ const COMMITS = {
   '0.9.0': '08a58e0c',
   '1.0.0': '491a1860',
   '1.0.1': '0b688239',
+  '1.0.2': 'faae7ed1',
 } as const;
 
 /** A version from which operators upgrade to this one. */
