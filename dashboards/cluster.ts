@@ -1,5 +1,6 @@
 import * as checks from '../exporter/collectors/links/checks.ts';
 import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';
+import { alertTimeline } from './alerts.ts';
 import { createDashboard } from './dashboard.ts';
 import { countLinksDown } from './links.ts';
 import {
@@ -12,19 +13,50 @@ import {
   yesNoMappings,
 } from './panel.ts';
 import { createProblemTable } from './problems.ts';
+import { classifyQuorumLosses, countRestarts } from './quorum-events.ts';
+import {
+  countEvents,
+  countFirstEvents,
+  readRange,
+  readStep,
+  selectRisen,
+  selectRisenInRange,
+} from './step.ts';
 
 /** A Corosync that cannot form a membership keeps reporting its last quorum and votes. */
 const outdatedQuorum = `(${selectInCluster('corosync_totem_firewall_or_nic_failure')} == 1 and ${selectInCluster('corosync_quorum_quorate')} == 1)`;
 
+const readLowest = (metric: string, labels = ''): string =>
+  readStep('min', selectInCluster(metric, labels));
+const readHighest = (metric: string, labels = ''): string =>
+  readStep('max', selectInCluster(metric, labels));
+
+/** Returns the value of the first expression that has one for a node. */
+const selectNodeState = (...states: readonly string[]): string =>
+  states.map((state) => `max by (instance) (${state})`).join('\nor ');
+
+const currentNodeState = selectNodeState(
+  selectInCluster('corosync_quorum_quorate'),
+  `2 + (${selectInCluster('corosync_up')} == 0)`,
+  `3 + (${selectInCluster('up', `,${JOB_MATCHER}`)} == 0)`,
+  `4 * ${selectInCluster('corosync_up')}`,
+);
+
+/** 0 if Corosync did not respond, or was restarted, at some time in a step. */
+const wasResponding = `(0 * ${countRestarts('cluster="$cluster",')} or ${readLowest('corosync_up')})`;
+const wasReachable = readLowest('up', `,${JOB_MATCHER}`);
+
+/** A starting Corosync has no quorum, so only a counted loss takes precedence over its restart. */
+const worstNodeState = selectNodeState(
+  `0 * (${classifyQuorumLosses('cluster="$cluster",')} == 1)`,
+  `2 + (${wasResponding} == 0)`,
+  `${readLowest('corosync_quorum_quorate')} == 0`,
+  `3 + (${wasReachable} == 0)`,
+  readLowest('corosync_quorum_quorate'),
+  `4 * ${readLowest('corosync_up')}`,
+);
+
 const nodes = {
-  queries: {
-    '{{instance}}': `max by (instance) (${[
-      selectInCluster('corosync_quorum_quorate'),
-      `2 + (${selectInCluster('corosync_up')} == 0)`,
-      `3 + (${selectInCluster('up', `,${JOB_MATCHER}`)} == 0)`,
-      `4 * ${selectInCluster('corosync_up')}`,
-    ].join(' or on (instance) ')})`,
-  },
   mappings: {
     0: ['no quorum', 'red'],
     1: ['has quorum', NEUTRAL_COLOR],
@@ -36,6 +68,37 @@ const nodes = {
 } as const;
 
 const largestPartition = `max(${selectInCluster('corosync_membership_members')})`;
+
+/** Peers that left and returned within a step. The counters do not say how many were away at once. */
+const returnedPeers = `(${selectRisen(selectInCluster('corosync_membership_node_joins_total'))} unless ${selectInCluster('corosync_membership_member')} == 0)`;
+const fewestMembers = [
+  `${readHighest('corosync_membership_members')} - 1 > 0 < ${readLowest('corosync_membership_members')} and on (instance) ${returnedPeers}`,
+  readLowest('corosync_membership_members'),
+].join('\nor ');
+
+/**
+ * The representative is the lowest node ID of a partition, so a split raises it on one side. So does
+ * a restart of that node, which must not look like a partition of its own, and gets the value 0.
+ */
+const REPRESENTATIVE = 'corosync_membership_representative_node_id';
+const partitions = [
+  `0 * (${readHighest(REPRESENTATIVE)} == ${readLowest(REPRESENTATIVE)}) and (${wasResponding} == 0 or ${wasReachable} == 0)`,
+  readHighest(REPRESENTATIVE),
+].join('\nor ');
+
+const linkConnected = selectInCluster('corosync_link_connected');
+const linkDowns = selectInCluster('corosync_link_downs_total');
+const linksThatWereDown = [
+  `0 * ${selectRisen(linkDowns)}`,
+  `${readStep('min', linkConnected)} and (${readRange('min', linkConnected)} == 0 or ${selectRisenInRange(linkDowns)})`,
+].join('\nor ');
+
+/** Returns the errors in a step. The counter of most kinds of error appears with the first one. */
+function countErrors(metric: string): string {
+  const counter = selectInCluster(metric);
+  const startTime = selectInCluster('process_start_time_seconds', `,${JOB_MATCHER}`);
+  return `(${countFirstEvents(counter, startTime)}\nor ${countEvents(counter)}) > 0`;
+}
 
 const LINK_QUALITY_CHECKS = [
   checks.CorosyncNetworkTrouble.node,
@@ -51,10 +114,10 @@ const LINK_LEGEND = '{{instance}} to {{node}}, link {{link}}';
 function selectWorstLinks(metric: string, worst: 'max' | 'min'): string {
   const series = selectInCluster(metric);
   const select = worst === 'max' ? 'topk' : 'bottomk';
-  const values = `${worst}_over_time(${series}[$__range] @ end())`;
-  const working = `${selectInCluster('corosync_link_connected')} @ end() == 1`;
+  const values = readRange(worst, series);
+  const working = `${linkConnected} @ end() == 1`;
   // The links that are down have their own six places, or they would displace all that still work.
-  return `${series} and (${select}(6, ${values} and ${working}) or ${select}(6, ${values} unless ${working}))`;
+  return `${readStep(worst, series)} and (${select}(6, ${values} and ${working}) or ${select}(6, ${values} unless ${working}))`;
 }
 
 /** The dashboard of one cluster: quorum, problems, nodes and links. */
@@ -152,6 +215,7 @@ export const clusterDashboard = createDashboard(
       title: 'Nodes',
       description:
         'Whether each node has quorum, and otherwise whether Corosync and the exporter respond.',
+      queries: { '{{instance}}': currentNodeState },
       width: 8,
       text: 'value_and_name',
     }),
@@ -159,17 +223,30 @@ export const clusterDashboard = createDashboard(
       ...nodes,
       type: 'state-timeline',
       title: 'Node history',
-      description: 'The state of each node over time.',
+      description:
+        'The worst state of each node in each step, including a loss of quorum between two scrapes.',
+      queries: { '{{instance}}': worstNodeState },
       width: 16,
     }),
     createProblemTable('cluster="$cluster",'),
     createPanel({
+      id: 28,
+      type: 'timeseries',
+      title: 'Member history',
+      description:
+        'The fewest nodes in the partition of each node in each step. Nodes that left and returned between two scrapes count as one.',
+      queries: { '{{instance}}': fewestMembers },
+      width: 8,
+      height: 7,
+    }),
+    alertTimeline,
+    createPanel({
       type: 'timeseries',
       title: 'Latency of the 6 worst working links, and 6 failed ones',
       description:
-        'The recent round trip. Exporters before 0.7.0 report only a long-term average.',
+        'The longest recent round trip in each step. Exporters before 0.7.0 report only a long-term average.',
       queries: {
-        [LINK_LEGEND]: `${selectWorstLinks('corosync_link_recent_latency_seconds', 'max')} or on (instance) ${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${selectInCluster('corosync_exporter_collector_success')}`,
+        [LINK_LEGEND]: `${selectWorstLinks('corosync_link_recent_latency_seconds', 'max')} or ${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${readHighest('corosync_exporter_collector_success', ',collector="corosync"')}`,
       },
       width: 12,
       height: 8,
@@ -193,10 +270,11 @@ export const clusterDashboard = createDashboard(
         type: 'state-timeline',
         title: 'Partition of each node',
         description:
-          'The node ID of the ring representative. Nodes with the same value are in the same partition.',
+          'The highest node ID of the ring representative in each step. Nodes with the same value are in the same partition.',
         queries: {
-          '{{instance}}': selectInCluster('corosync_membership_representative_node_id'),
+          '{{instance}}': partitions,
         },
+        mappings: { 0: ['down or unreachable', 'orange'] },
         width: 24,
         height: 7,
       }),
@@ -205,9 +283,7 @@ export const clusterDashboard = createDashboard(
         title: 'Links that were down',
         description: 'As seen from both ends.',
         empty: 'no link was down',
-        queries: {
-          [LINK_LEGEND]: `${selectInCluster('corosync_link_connected')} and min_over_time(${selectInCluster('corosync_link_connected')}[$__range] @ end()) == 0`,
-        },
+        queries: { [LINK_LEGEND]: linksThatWereDown },
         width: 12,
         height: 10,
         mappings: { 1: ['up', NEUTRAL_COLOR], 0: ['down', 'red'] },
@@ -228,9 +304,9 @@ export const clusterDashboard = createDashboard(
         description:
           'Corosync declares the token lost when the interval reaches the token timeout. It removes a failed node after a further consensus timeout. With Proxmox VE HA, their sum must not exceed 45 s.',
         queries: {
-          '{{instance}}': selectInCluster('corosync_totem_token_interval_seconds'),
-          'token timeout': `max(${selectInCluster('corosync_config_token_timeout_seconds')})`,
-          'token + consensus timeout': `max(${selectInCluster('corosync_config_token_timeout_seconds')} + ${selectInCluster('corosync_config_consensus_timeout_seconds')})`,
+          '{{instance}}': readHighest('corosync_totem_token_interval_seconds'),
+          'token timeout': `max(${readHighest('corosync_config_token_timeout_seconds')})`,
+          'token + consensus timeout': `max(${readHighest('corosync_config_token_timeout_seconds')} + ${readHighest('corosync_config_consensus_timeout_seconds')})`,
         },
         width: 12,
         height: 8,
@@ -239,11 +315,18 @@ export const clusterDashboard = createDashboard(
       createPanel({
         type: 'timeseries',
         title: 'Network trouble',
-        description: 'Token losses, retransmitted messages and consensus timeouts.',
+        description:
+          'Token losses, retransmitted messages and consensus timeouts in each step.',
         queries: {
-          '{{instance}}: token losses': `increase(${selectInCluster('corosync_totem_token_losses_total')}[$__rate_interval])`,
-          '{{instance}}: retransmits': `increase(${selectInCluster('corosync_totem_retransmits_total')}[$__rate_interval])`,
-          '{{instance}}: consensus timeouts': `increase(${selectInCluster('corosync_totem_consensus_timeouts_total')}[$__rate_interval])`,
+          '{{instance}}: token losses': countEvents(
+            selectInCluster('corosync_totem_token_losses_total'),
+          ),
+          '{{instance}}: retransmits': countEvents(
+            selectInCluster('corosync_totem_retransmits_total'),
+          ),
+          '{{instance}}: consensus timeouts': countEvents(
+            selectInCluster('corosync_totem_consensus_timeouts_total'),
+          ),
         },
         width: 12,
         height: 8,
@@ -253,10 +336,11 @@ export const clusterDashboard = createDashboard(
       createPanel({
         type: 'timeseries',
         title: 'Votes',
-        description: 'Votes in the partition of each node, and how many quorum needs.',
+        description:
+          'The fewest votes in the partition of each node in each step, and how many quorum needs.',
         queries: {
-          '{{instance}}': selectInCluster('corosync_votequorum_total_votes'),
-          needed: `max(${selectInCluster('corosync_votequorum_quorum_votes')})`,
+          '{{instance}}': readLowest('corosync_votequorum_total_votes'),
+          needed: `max(${readLowest('corosync_votequorum_quorum_votes')})`,
         },
         width: 12,
         height: 8,
@@ -266,7 +350,7 @@ export const clusterDashboard = createDashboard(
         title: 'Vote of the quorum device',
         description: 'Whether the quorum device votes for each node.',
         empty: 'no quorum device',
-        queries: { '{{instance}}': selectInCluster('corosync_qdevice_cast_vote') },
+        queries: { '{{instance}}': readLowest('corosync_qdevice_cast_vote') },
         width: 12,
         height: 8,
         mappings: yesNoMappings,
@@ -277,7 +361,7 @@ export const clusterDashboard = createDashboard(
         description:
           'Processes in each process group, such as those of Pacemaker and Proxmox.',
         queries: {
-          '{{group}} on {{node}}': `max by (group, node) (${selectInCluster('corosync_cpg_group_members')})`,
+          '{{group}} on {{node}}': `min by (group, node) ${readLowest('corosync_cpg_group_members')}`,
         },
         width: 24,
         height: 10,
@@ -289,7 +373,7 @@ export const clusterDashboard = createDashboard(
         type: 'state-timeline',
         title: 'Corosync is responding',
         description: 'As the exporter on the same node sees it.',
-        queries: { '{{instance}}': selectInCluster('corosync_up') },
+        queries: { '{{instance}}': wasResponding },
         width: 12,
         height: 8,
         mappings: yesNoMappings,
@@ -300,7 +384,9 @@ export const clusterDashboard = createDashboard(
         description:
           'Times that Corosync was not scheduled for most of the token timeout.',
         queries: {
-          '{{instance}}': `increase(${selectInCluster('corosync_scheduling_pauses_total')}[$__rate_interval])`,
+          '{{instance}}': countEvents(
+            selectInCluster('corosync_scheduling_pauses_total'),
+          ),
         },
         width: 12,
         height: 8,
@@ -310,8 +396,10 @@ export const clusterDashboard = createDashboard(
         title: 'Dispatch and call errors',
         description: 'Calls and dispatches that did not return CS_OK.',
         queries: {
-          '{{instance}} {{call}} {{code}}': `increase(${selectInCluster('corosync_call_errors_total')}[$__rate_interval]) > 0`,
-          '{{instance}} {{library}}_dispatch {{code}}': `increase(${selectInCluster('corosync_dispatch_errors_total')}[$__rate_interval]) > 0`,
+          '{{instance}} {{call}} {{code}}': countErrors('corosync_call_errors_total'),
+          '{{instance}} {{library}}_dispatch {{code}}': countErrors(
+            'corosync_dispatch_errors_total',
+          ),
         },
         width: 12,
         height: 8,
@@ -321,7 +409,7 @@ export const clusterDashboard = createDashboard(
         title: 'Memory of the exporter',
         description: 'Resident memory.',
         queries: {
-          '{{instance}}': selectInCluster(
+          '{{instance}}': readHighest(
             'process_resident_memory_bytes',
             `,${JOB_MATCHER}`,
           ),

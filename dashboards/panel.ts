@@ -38,6 +38,8 @@ export type ValueMappings = Readonly<
 
 /** The description of a panel, from which `createPanel()` builds Grafana's JSON. */
 export interface PanelOptions {
+  /** Links refer to the ID, so a panel that is added later needs its own. The others are numbered. */
+  readonly id?: number;
   readonly type: 'stat' | 'timeseries' | 'state-timeline' | 'table';
   readonly title: string;
   readonly description: string;
@@ -50,11 +52,16 @@ export interface PanelOptions {
   readonly text?: 'value' | 'name' | 'value_and_name';
   /** The text to show if there is no series. A state-timeline shows it only while Corosync responds. */
   readonly empty?: string;
+  /** What a state-timeline needs instead of a responding Corosync to show that text. */
+  readonly emptyIf?: string;
+  /** The color of the values in a state-timeline that have no mapping. */
+  readonly color?: string;
   readonly thresholds?: readonly Threshold[];
   readonly mappings?: ValueMappings;
   /**
    * A state-timeline has a row for each value of the first label, and shows the second
-   * label in it.
+   * label in it. Its query needs a series in every step: before 12.3, Grafana extends the
+   * states of a pivoted table across a step without any.
    */
   readonly states?: readonly [row: string, state: string];
   readonly transformations?: readonly object[];
@@ -103,13 +110,24 @@ const panelOptions = {
 };
 const fieldOptions = {
   stat: {},
-  timeseries: { lineWidth: 1, fillOpacity: 0, showPoints: 'never', spanNulls: false },
+  timeseries: {
+    lineWidth: 1,
+    fillOpacity: 0,
+    lineInterpolation: 'stepAfter',
+    // With 'never', a value between two gaps is invisible.
+    showPoints: 'auto',
+    spanNulls: false,
+  },
   'state-timeline': { lineWidth: 0, fillOpacity: 70 },
   table: { align: 'auto' },
 };
 
-/** The JSON of a Grafana panel. The dashboard assigns its ID and position. */
+/** Makes a step several pixels wide. By default, Grafana asks for one step per pixel. */
+const MAX_DATA_POINTS = 120;
+
+/** The JSON of a Grafana panel. The dashboard assigns its position, and any missing ID. */
 export interface Panel {
+  readonly id?: number;
   readonly gridPos: {
     readonly x: number;
     readonly y: number;
@@ -121,6 +139,7 @@ export interface Panel {
 
 /** Builds the JSON of a Grafana panel. */
 export function createPanel({
+  id,
   type,
   title,
   description,
@@ -130,6 +149,8 @@ export function createPanel({
   unit,
   text = 'value',
   empty = type === 'stat' ? 'unknown' : undefined,
+  emptyIf,
+  color = NEUTRAL_COLOR,
   thresholds = [{ color: NEUTRAL_COLOR, value: null }],
   mappings = {},
   states,
@@ -139,25 +160,27 @@ export function createPanel({
 }: PanelOptions): Panel {
   const table = type === 'table';
   const isTimeline = type === 'state-timeline';
+  const hasEmptyRow = isTimeline && !states;
+  const isOverTime = isTimeline || type === 'timeseries';
   const targets = Object.entries(
-    isTimeline ? fillEmptySteps(queries, states) : queries,
+    hasEmptyRow ? fillEmptySteps(queries, emptyIf) : queries,
   ).map(([legendFormat, expr], i) => ({
     refId: String.fromCharCode(65 + i),
     datasource,
     expr,
     legendFormat,
-    // The default of 15 seconds is too short if Prometheus scrapes once a minute.
-    ...(expr.includes('$__rate_interval') && { interval: '1m' }),
     ...((table || states) && { format: 'table' }),
-    instant: table || type === 'stat',
-    range: !(table || type === 'stat'),
+    instant: !isOverTime,
+    range: isOverTime,
   }));
   return {
+    ...(id !== undefined && { id }),
     type,
     title,
     description,
     datasource,
     targets,
+    ...(isOverTime && { maxDataPoints: MAX_DATA_POINTS }),
     gridPos: { x: 0, y: 0, w: width, h: height },
     options: {
       ...panelOptions[type],
@@ -174,16 +197,13 @@ export function createPanel({
         }),
         // With thresholds, Grafana ignores the mappings of a state-timeline.
         ...(isTimeline && {
-          color: { mode: 'fixed', fixedColor: NEUTRAL_COLOR },
+          color: { mode: 'fixed', fixedColor: color },
         }),
         ...(empty && !isTimeline && { noValue: empty }),
         mappings: toValueMappings({
           ...mappings,
-          ...(isTimeline &&
-            !states && {
-              '-1': [empty ?? NO_DATA, EMPTY_COLOR],
-              '-2': [NO_DATA, EMPTY_COLOR],
-            }),
+          // Older releases of VictoriaMetrics put the values of the empty row into the gaps of the others.
+          ...(hasEmptyRow && mapEmptySteps(' ')),
         }),
         custom: {
           ...fieldOptions[type],
@@ -191,36 +211,65 @@ export function createPanel({
           ...(type === 'timeseries' && unit === 'percentunit' && { axisSoftMax: 0.01 }),
         },
       },
-      overrides: columns ?? [],
+      overrides: hasEmptyRow
+        ? [
+            createColumn(EMPTY_ROW, EMPTY_ROW, {
+              mappings: toValueMappings(mapEmptySteps(empty ?? NO_DATA)),
+            }),
+          ]
+        : (columns ?? []),
     },
     ...(transformations && { transformations }),
   };
 }
 
-const NO_DATA = 'no data';
-const EMPTY_ROW = 'all';
+export const NO_DATA = 'no data';
+/** The row of a timeline that is about the whole panel. */
+export const EMPTY_ROW = 'all';
 const EMPTY_COLOR = 'transparent';
+
+/** Names the steps without any series: -1 with evidence that there is nothing to show, and -2 without. */
+const mapEmptySteps = (text: string): ValueMappings => ({
+  '-1': [text, EMPTY_COLOR],
+  '-2': [NO_DATA, EMPTY_COLOR],
+});
 
 /**
  * Adds a row to a timeline for the steps without any series. Grafana shows an error instead of
- * an empty timeline. Before 12.3, it also extends the states of a pivoted table across such steps.
+ * an empty timeline.
  */
 function fillEmptySteps(
   queries: PanelOptions['queries'],
-  states: PanelOptions['states'],
+  emptyIf: string | undefined,
 ): PanelOptions['queries'] {
-  const expression = Object.values(queries).join(' or ');
-  if (states) {
-    const [row, state] = states;
-    const filler = setLabel(row, EMPTY_ROW, setLabel(state, NO_DATA, 'vector(1)'));
-    return { states: `${expression} or on () ${filler}` };
-  }
+  const [query, ...others] = Object.entries(queries);
+  if (!query || others.length > 0)
+    throw new Error('A timeline needs exactly one query');
+  const [legend, expression] = query;
   const up = expression.includes('$cluster')
     ? selectInCluster('corosync_up')
     : 'corosync_up';
+  const evidence = emptyIf ?? `${up} == 1`;
+  // A query of its own for this row would have to repeat the expression, and double the cost.
+  const { label, rows } = nameRows(legend, expression);
+  const filler = setLabel(label, EMPTY_ROW, `-group(${evidence}) or vector(-2)`);
+  return { [`{{${label}}}`]: `(${rows})\nor on () ${filler}` };
+}
+
+/** Returns the series of an expression with their whole legend in one label. */
+function nameRows(legend: string, expression: string): { label: string; rows: string } {
+  const placeholders = /{{(\w+)}}/g;
+  const labels = Array.from(legend.matchAll(placeholders), ([, label]) => label);
+  if (legend === `{{${labels[0]}}}`) return { label: `${labels[0]}`, rows: expression };
+  const joined = `label_join(${expression}, "row", ";", "${labels.join('", "')}")`;
+  const text = legend.replace(
+    placeholders,
+    (_, label) => `$${labels.indexOf(label) + 1}`,
+  );
+  const pattern = labels.map(() => '(.*)').join(';');
   return {
-    ...queries,
-    [EMPTY_ROW]: `-(sum(absent(${expression})) + (sum(absent(${up} == 1)) or vector(0)))`,
+    label: 'row',
+    rows: `label_replace(${joined}, "row", "${text}", "row", "${pattern}")`,
   };
 }
 
@@ -258,7 +307,7 @@ function pivotStates(row: string, state: string): object[] {
   ];
 }
 
-/** Returns the field override that names and styles one column of a table. */
+/** Returns the field override that names and styles one column of a table, or one row of a timeline. */
 export function createColumn(
   name: string,
   displayName: string,

@@ -1,19 +1,21 @@
-import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { createRecordedReader } from '../collectors/pacemaker/situation.ts';
 import { parseExposition } from '../e2e/alerts/promtool.ts';
 import { createScraper } from '../support/expose-text.ts';
-import { type Frame, loadGrafana, type PanelJson, queryPanel } from './grafana.ts';
+import {
+  type Frame,
+  loadGrafana,
+  type PanelJson,
+  parsePanels,
+  queryPanel,
+  readDashboard,
+} from './grafana.ts';
 import { type QueryServer, type Sample, withQueryServer } from './query-server.ts';
 
-const files = ['clusters', 'cluster', 'services'].map((name) =>
-  readFileSync(`dashboards/corosync-${name}.json`, 'utf8'),
-);
-const panels = files
-  .flatMap((text): PanelJson[] => JSON.parse(text).panels)
-  .flatMap((panel) => panel.panels ?? panel);
+const files = ['clusters', 'cluster', 'services'].map(readDashboard);
+const panels = files.flatMap(parsePanels);
 
 /** The cluster is healthy, then all nodes are down, then Prometheus is, and then all is back. */
 const SECONDS = { healthy: 150, outage: 300, gap: 450, recovered: 600 };
@@ -59,8 +61,10 @@ beforeAll(() =>
   withQueryServer(async (server) => {
     const record = async (moment: Moment, seconds: number) => {
       const byPanel = new Map<PanelJson, readonly Frame[]>();
+      const view = { cluster: 'lab', fromSeconds: 0, toSeconds: seconds };
+      const steps = { start: 0, end: seconds, step: 15 };
       for (const panel of panels)
-        byPanel.set(panel, await queryPanel(server, panel, seconds));
+        byPanel.set(panel, await queryPanel(server, panel, view, steps));
       results.set(moment, byPanel);
     };
     await record('empty', SECONDS.recovered);
@@ -216,4 +220,10 @@ test('a link to another dashboard keeps the time range and the data source', () 
   expect(urls).not.toEqual([]);
   for (const url of urls)
     expect(url).toMatch(/\{datasource:queryparam\}.*\{__url_time_range\}/);
+});
+
+test('panels keep their IDs, to which links refer', () => {
+  expect(
+    files.map((file) => parsePanels(file).map(({ id, title }) => `${id} ${title}`)),
+  ).toMatchSnapshot();
 });

@@ -60,7 +60,8 @@ function expectPanel(
     .find((panel) => panel.title.startsWith(title))
     ?.targets[0]?.expr.replaceAll('$cluster', 'lab')
     .replaceAll('$job', 'ha')
-    .replaceAll('$__range', '1h');
+    .replaceAll('$__range', '1h')
+    .replaceAll('$__interval', '15s');
   // Of several nodes that report the same row, `topk` picks any one.
   const expr = `max without (rank) (label_replace(${query}, "instance", "node1", "instance", "node."))`;
   const exp_samples = rows.map(({ value = 1, ...labels }) => ({
@@ -319,7 +320,9 @@ function expectOverview(
   const { panels } = JSON.parse(
     readFileSync('dashboards/corosync-clusters.json', 'utf8'),
   );
-  const expr = panels[panel].targets[query].expr.replaceAll('$job', 'ha');
+  const expr = panels[panel].targets[query].expr
+    .replaceAll('$job', 'ha')
+    .replaceAll('$__interval', '15s');
   const input_series = Object.entries(series).map(([series, value]) => ({
     series,
     values: `${value}`,

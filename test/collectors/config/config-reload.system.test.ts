@@ -143,14 +143,14 @@ const panels: string[] = [];
 for (const name of ['cluster', 'clusters']) {
   JSON.parse(readFileSync(`dashboards/corosync-${name}.json`, 'utf8'), (key, value) => {
     const mayBeEmpty =
-      /min_over_time|_errors_total|qdevice|last_transition|last_loss|ALERTS|pacemaker|< 1$|^-\(sum\(absent/.test(
+      /link_downs|_errors_total|qdevice|last_transition|last_loss|ALERTS|pacemaker/.test(
         value,
       );
     if (key === 'expr' && !mayBeEmpty) {
       panels.push(
         value
           .replaceAll('$cluster', 'production')
-          .replaceAll(/\$__(range|rate_interval)/g, '1m'),
+          .replaceAll(/\$__(range|interval)/g, '1m'),
       );
     }
     return value;
@@ -167,7 +167,8 @@ test('Prometheus discovers the cluster and a new node, and alerts after a restar
   await expect.poll(targets).toEqual(['node1 1', 'node2 1', 'node3 1']);
   const emptyPanels = async () => {
     const results = await Promise.all(panels.map((panel) => prometheus.query(panel)));
-    return panels.filter((_, i) => results[i]?.length === 0);
+    // An empty timeline has one row with a negative value.
+    return panels.filter((_, i) => results[i]?.every(({ value }) => value < 0));
   };
   await expect.poll(emptyPanels).toEqual([]);
 

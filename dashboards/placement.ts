@@ -1,0 +1,104 @@
+import { EMPTY_ROW, NO_DATA, selectInCluster, setLabel } from './panel.ts';
+import { aggregateStep, readStep } from './step.ts';
+import {
+  mostTrustedNodeInStep,
+  respondingShare,
+  trustedNodesInStep,
+} from './trusted-nodes.ts';
+
+/** The states that a resource can have had in a step. The last one that applies is shown. */
+const PRECEDENCE = [
+  'running',
+  'arrived',
+  'unready',
+  'cloned',
+  'disabled',
+  'starting',
+  'down',
+  'duplicate',
+  'blocked',
+] as const;
+type State = (typeof PRECEDENCE)[number];
+
+/** Gives series the precedence of a state as value, and its text as the label `state`. */
+function toState(state: State, series: string, text: string = state): string {
+  const labelled = setLabel('state', text, series, 'node');
+  return `${PRECEDENCE.indexOf(state)} * group by (instance, resource, guest, state) (${labelled})`;
+}
+
+const joinStates = (...states: readonly string[]): string =>
+  `(${states.join('\nor ')})`;
+
+const selectCondition = (name: State): string =>
+  selectInCluster('pacemaker_resource_condition', `,condition="${name}"`);
+const readCondition = (name: State): string =>
+  toState(name, `${readStep('max', selectCondition(name))} == 1`);
+
+/** Where a resource ran. After a move, that is the new node, so a move there and back is visible. */
+const readNodes = (running: string): string =>
+  joinStates(
+    toState(
+      'arrived',
+      `${aggregateStep('max', running)} == 1 unless ${running} == 1`,
+      '$1',
+    ),
+    toState('running', `${running} == 1`, '$1'),
+  );
+
+const running = selectInCluster('pacemaker_resource_running', ',role!="unpromoted"');
+
+/**
+ * The average number of instances in a step, rounded down. Counting the nodes instead would show a
+ * move as two instances, and hide an instance that was missing for a while.
+ */
+const instances = `(floor(sum by (instance, resource) (${aggregateStep('count', running)}) / sum by (instance, resource) (${aggregateStep('count', selectCondition('down'))}))
+or count by (instance, resource) (${running}))`;
+const clones = `count_values by (resource) ("node", min by (resource) (${instances} and ${trustedNodesInStep}) > 1)`;
+
+/** Each node reports the failover readiness of its own resources, which counts only with quorum. */
+const ready = selectInCluster('pacemaker_failover_ready');
+const quorate = selectInCluster('corosync_quorum_quorate');
+const unready = `(${aggregateStep('min', ready)} == 0 and on (instance) ${aggregateStep('min', quorate)} == 1
+or ${ready} == 0 and on (instance) ${quorate} == 1)
+and on (instance, resource, node) ${readStep('max', running)}`;
+
+/** A disabled resource keeps running while it is unmanaged. */
+const stopped = `${readCondition('disabled')} unless on (instance, resource) ${instances} > 0`;
+
+const faults: readonly State[] = ['starting', 'down', 'duplicate', 'blocked'];
+const resourceStates = joinStates(
+  `${joinStates(...faults.map(readCondition), stopped)} and ${trustedNodesInStep}`,
+  toState('cloned', clones, '$1 nodes'),
+  toState('unready', unready, '$1 only'),
+  // Several nodes would report a move at different times, which looks like several moves.
+  `${readNodes(running)} and ${mostTrustedNodeInStep}`,
+);
+
+/** Each node of Proxmox VE reports its own guests, and those that are down. */
+const guestRunning = selectInCluster('proxmox_ha_guest_running');
+const guestReady = selectInCluster('proxmox_ha_failover_ready');
+const guestStates = joinStates(
+  toState('down', `${readStep('min', guestRunning)} == 0`),
+  toState('unready', `${readStep('min', guestReady)} == 0`, '$1 only'),
+  readNodes(guestRunning),
+);
+
+const conditions = selectInCluster(
+  'pacemaker_resource_condition',
+  `,condition=~"${[...faults, 'disabled'].join('|')}"`,
+);
+const reportedServices = `(${readStep('max', running)} or ${readStep('max', conditions)} == 1) and ${mostTrustedNodeInStep}
+or ${readStep('max', guestRunning)}`;
+
+/** No node reports its services during an outage of all. One that is shorter than a step must not vanish. */
+const missingData = joinStates(
+  setLabel('state', NO_DATA, `absent(${reportedServices})`),
+  setLabel('state', 'incomplete data', `max(${respondingShare}) > 0 < 1`),
+);
+
+/** One series for each resource or guest, with its worst state in a step as the label `state`. */
+export const placement = `group by (resource, state) (topk by (resource) (1, ${joinStates(
+  resourceStates,
+  setLabel('resource', '$1', guestStates, 'guest'),
+  setLabel('resource', EMPTY_ROW, missingData),
+)}))`;
