@@ -6,10 +6,13 @@ import { countLinksDown } from './links.ts';
 import {
   colorFrom,
   createPanel,
+  DARK_GREY,
+  GREY,
   JOB_MATCHER,
   NEUTRAL_COLOR,
   selectInCluster,
   spareVoteThresholds,
+  type ValueMappings,
   yesNoMappings,
 } from './panel.ts';
 import { createProblemTable } from './problems.ts';
@@ -56,16 +59,13 @@ const worstNodeState = selectNodeState(
   `4 * ${readLowest('corosync_up')}`,
 );
 
-const nodes = {
-  mappings: {
-    0: ['no quorum', 'red'],
-    1: ['has quorum', NEUTRAL_COLOR],
-    2: ['Corosync is down', 'red'],
-    3: ['unreachable', 'red'],
-    4: ['quorum unknown', NEUTRAL_COLOR],
-  },
-  height: 6,
-} as const;
+const mapNodeStates = (downColor: string): ValueMappings => ({
+  0: ['no quorum', 'red'],
+  1: ['has quorum', NEUTRAL_COLOR],
+  2: ['Corosync is down', downColor],
+  3: ['unreachable', downColor],
+  4: ['quorum unknown', NEUTRAL_COLOR],
+});
 
 const largestPartition = `max(${selectInCluster('corosync_membership_members')})`;
 
@@ -210,23 +210,26 @@ export const clusterDashboard = createDashboard(
       mappings: { 0: ['good', NEUTRAL_COLOR], 1: ['poor', 'orange'] },
     }),
     createPanel({
-      ...nodes,
       type: 'stat',
       title: 'Nodes',
       description:
         'Whether each node has quorum, and otherwise whether Corosync and the exporter respond.',
       queries: { '{{instance}}': currentNodeState },
       width: 8,
+      height: 6,
+      mappings: mapNodeStates('red'),
       text: 'value_and_name',
     }),
     createPanel({
-      ...nodes,
       type: 'state-timeline',
       title: 'Node history',
       description:
         'The worst state of each node in each step, including a loss of quorum between two scrapes.',
       queries: { '{{instance}}': worstNodeState },
       width: 16,
+      height: 6,
+      // In red, a rolling restart within one step would look like a loss of quorum.
+      mappings: mapNodeStates('orange'),
     }),
     createProblemTable('cluster="$cluster",'),
     createPanel({
@@ -274,7 +277,12 @@ export const clusterDashboard = createDashboard(
         queries: {
           '{{instance}}': partitions,
         },
-        mappings: { 0: ['down or unreachable', 'orange'] },
+        color: DARK_GREY,
+        mappings: {
+          0: ['down or unreachable', 'orange'],
+          1: ['1', NEUTRAL_COLOR],
+          2: ['2', GREY],
+        },
         width: 24,
         height: 7,
       }),
@@ -395,6 +403,7 @@ export const clusterDashboard = createDashboard(
         type: 'timeseries',
         title: 'Dispatch and call errors',
         description: 'Calls and dispatches that did not return CS_OK.',
+        isSparse: true,
         queries: {
           '{{instance}} {{call}} {{code}}': countErrors('corosync_call_errors_total'),
           '{{instance}} {{library}}_dispatch {{code}}': countErrors(

@@ -26,6 +26,10 @@ export const linkToCluster = (uid: string, cluster: string): string =>
 /** The neutral color of Grafana's theme. Only faults get another color. */
 export const NEUTRAL_COLOR = 'text';
 
+/** Further neutral colors, which show a change in a timeline where its text does not fit. */
+export const GREY = '#868b9a';
+export const DARK_GREY = '#5f6473';
+
 interface Threshold {
   readonly color: string;
   readonly value: number | null;
@@ -56,6 +60,8 @@ export interface PanelOptions {
   readonly emptyIf?: string;
   /** The color of the values in a state-timeline that have no mapping. */
   readonly color?: string;
+  /** Whether a graph omits its zeros. It then needs points, because a single value draws no line. */
+  readonly isSparse?: boolean;
   readonly thresholds?: readonly Threshold[];
   readonly mappings?: ValueMappings;
   /**
@@ -114,8 +120,8 @@ const fieldOptions = {
     lineWidth: 1,
     fillOpacity: 0,
     lineInterpolation: 'stepAfter',
-    // With 'never', a value between two gaps is invisible.
     showPoints: 'auto',
+    pointSize: 5,
     spanNulls: false,
   },
   'state-timeline': { lineWidth: 0, fillOpacity: 70 },
@@ -150,6 +156,7 @@ export function createPanel({
   text = 'value',
   empty = type === 'stat' ? 'unknown' : undefined,
   emptyIf,
+  isSparse,
   color = NEUTRAL_COLOR,
   thresholds = [{ color: NEUTRAL_COLOR, value: null }],
   mappings = {},
@@ -207,6 +214,7 @@ export function createPanel({
         }),
         custom: {
           ...fieldOptions[type],
+          ...(isSparse && { showPoints: 'always' }),
           // If all values are 0, Grafana scales the axis to 100, which is 10,000 %.
           ...(type === 'timeseries' && unit === 'percentunit' && { axisSoftMax: 0.01 }),
         },
