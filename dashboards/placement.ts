@@ -1,5 +1,5 @@
 import { EMPTY_ROW, NO_DATA, selectInCluster, setLabel } from './panel.ts';
-import { aggregateStep, readStep } from './step.ts';
+import { aggregateStep, readStep, readStepEnd } from './step.ts';
 import {
   mostTrustedNodeInStep,
   respondingShare,
@@ -9,6 +9,7 @@ import {
 /** The states that a resource can have had in a step. The last one that applies is shown. */
 const PRECEDENCE = [
   'running',
+  'visited',
   'arrived',
   'unready',
   'cloned',
@@ -37,8 +38,9 @@ const readCondition = (name: State): string =>
 /** Where a resource ran. After a move, that is the new node, so a move there and back is visible. */
 const readNodes = (running: string): string =>
   joinStates(
+    toState('arrived', `${readStepEnd(running)} == 1 unless ${running} == 1`, '$1'),
     toState(
-      'arrived',
+      'visited',
       `${aggregateStep('max', running)} == 1 unless ${running} == 1`,
       '$1',
     ),

@@ -31,6 +31,9 @@ export function readRange(aggregation: 'min' | 'max', gauge: string): string {
   return `${aggregation} without (last_step) (${read(EARLIER_STEPS)} or label_replace(${read(LAST_STEP)}, "last_step", "true", "", ""))`;
 }
 
+/** Returns the value of a gauge at the end of a step. */
+export const readStepEnd = (gauge: string): string => `${gauge} offset -$__interval`;
+
 const readBeforeStep = (selector: string): string =>
   `last_over_time(${selector}[${MAX_GAP_SECONDS}s])`;
 
