@@ -16,8 +16,8 @@ const FIRST_SCRAPE_SECONDS = -900;
 const NOW_SECONDS = 2400;
 /** An incident begins within the unfinished step of the long ranges, or just before a step of all. */
 const TIMINGS = [
-  { scrapeSeconds: 15, startSeconds: 1273 },
-  { scrapeSeconds: 60, startSeconds: -4 },
+  { cluster: 'cluster-15s', scrapeSeconds: 15, startSeconds: 1273 },
+  { cluster: 'cluster-60s', scrapeSeconds: 60, startSeconds: -4 },
 ] as const;
 
 /** The marks of a healthy cluster, in the form of `Incident`. */
@@ -108,26 +108,30 @@ describe.each(['prometheus', 'victoria-metrics'] as const)('with %s', (program) 
   test.each(INCIDENTS)('every time range shows $name, and nothing else', (incident) =>
     withQueryServer(
       async (server) => {
-        const mistakes: string[] = [];
-        for (const { scrapeSeconds, startSeconds } of TIMINGS) {
+        const series = TIMINGS.flatMap(({ cluster, scrapeSeconds, startSeconds }) => {
           const model: ClusterModel = {
-            cluster: `cluster-every-${scrapeSeconds}-at-${startSeconds}`,
+            cluster,
             nodes: 3,
             manager: incident.manager ?? 'pacemaker',
             services: SERVICES,
             scrapeSeconds,
             changes: delayChanges(incident.changes, startSeconds),
           };
-          await server.write(modelScrapes(model, FIRST_SCRAPE_SECONDS, NOW_SECONDS));
+          return modelScrapes(model, FIRST_SCRAPE_SECONDS, NOW_SECONDS);
+        });
+        // VictoriaMetrics caches the series of a selector, so all must exist before the first query.
+        await server.write(series);
+        const mistakes: string[] = [];
+        for (const { cluster, scrapeSeconds, startSeconds } of TIMINGS) {
           for (const rangeSeconds of RANGES_SECONDS) {
-            const marks = await listMarks(server, model.cluster, rangeSeconds);
+            const marks = await listMarks(server, cluster, rangeSeconds);
             for (const mistake of listMistakes(
               marks,
               incident,
               startSeconds,
               scrapeSeconds,
             ))
-              mistakes.push(`${model.cluster}, ${rangeSeconds / 3600} h: ${mistake}`);
+              mistakes.push(`${cluster}, ${rangeSeconds / 3600} h: ${mistake}`);
           }
         }
         expect(mistakes).toEqual([]);
