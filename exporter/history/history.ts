@@ -2,16 +2,9 @@ import { getEventsForLegacyPeers } from '../compat/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
 import { parsePeerHistory, serializePeerHistory } from '../formats/history-message.ts';
 import { explainAbsence } from '../model/absence.ts';
-import {
-  type ClusterEvent,
-  getAbsence,
-  isNodeDeparture,
-  isNodeFailure,
-  type NodeFailureEvent,
-} from '../model/event.ts';
+import { type ClusterEvent, getAbsence, isNodeDeparture } from '../model/event.ts';
 import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
-import { listDeparturesOfNode } from '../model/node-departures.ts';
 import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent, ResourceManagerState } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
@@ -23,30 +16,16 @@ import {
   deriveMembershipEvents,
 } from './explaining/derive-events.ts';
 import { buildTimeline } from './explaining/timeline.ts';
-import type { MembershipRecord } from './membership-record.ts';
+import { FailureCounter, type NodeFailureStats } from './failure-counter.ts';
+import { RecordCloser } from './record-closer.ts';
 import { AlertPeriodRecorder } from './recording/alert-periods.ts';
 import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { listMissedRecoveries } from './recording/missed-recoveries.ts';
-import {
-  advanceRingSequenceForQuorumChange,
-  getRingSequence,
-} from './ring-position.ts';
-import {
-  detachObservedEvents,
-  endStoredAbsences,
-  endStoredQuorumLoss,
-} from './storing/closed-records.ts';
-import { findLastPositionToPrune } from './storing/retained-records.ts';
 import { HistoryStore } from './storing/store.ts';
 
 /** An exporter shares all of this period's records and events that only it could observe. */
 const SHARED_PERIOD_MS = 86_400_000;
-/**
- * The greatest age, since its detection, at which a node failure still increases the failure
- * counter when this exporter learns of it.
- */
-const MAX_COUNTED_AGE_MS = 3_600_000;
 /**
  * How long the history waits for the other exporters. On a calm network, the history of every
  * running exporter is expected within this time.
@@ -73,16 +52,6 @@ export interface LastRecordedMembership {
   readonly shutdownCount: number | undefined;
 }
 
-/** How often and how recently one node has left the cluster without a clean shutdown. */
-export interface NodeFailureStats {
-  /** The number of failures since the exporter started. */
-  readonly failures: number;
-  /** When the last failure happened, in milliseconds since the epoch. */
-  readonly lastFailureAt?: number;
-  /** Seconds since the last failure was detected. */
-  readonly failureAgeSeconds?: number;
-}
-
 /**
  * The cluster's event history, built from this exporter's observations and those of its
  * peers. See docs/design/event-history.md.
@@ -95,6 +64,8 @@ export class EventHistory {
   readonly #eventLog: ObservedEventRecorder;
   readonly #membershipLog: MembershipLog;
   readonly #alertPeriods: AlertPeriodRecorder;
+  readonly #closer: RecordCloser;
+  readonly #failures = new FailureCounter(() => this.#localNodeId);
   /** Earlier events are not logged, even if the history file is read later and adds them. */
   readonly #logsSince: number;
   #localNodeId: number | undefined;
@@ -104,10 +75,6 @@ export class EventHistory {
   #nodes: readonly Node[] = [];
   /** Corosync has exited, and can come back as another node or in another cluster. */
   #awaitsNodes = false;
-  /** The IDs whose machine has gone, until the records about it are closed. */
-  readonly #formerIds = new Set<number>();
-  /** The members in the last closed records, until the next ring with quorum. */
-  #closedMemberIds: readonly number[] | undefined;
   /** Memberships that were reported before the local node ID and the nodelist were known. */
   readonly #pendingEntries: MembershipChange[] = [];
   /**
@@ -115,12 +82,6 @@ export class EventHistory {
    * earlier one, so that none is logged twice.
    */
   readonly #loggedKeys = new Set<string>();
-  /**
-   * The event IDs of the node failures that this process or an earlier one has added to the
-   * failure counters, so that none is added twice.
-   */
-  readonly #countedIds = new Set<string>();
-  readonly #failureCountByNode = new Map<number, number>();
   /**
    * The monotonic time until which a crash of the local node is not reported, unless a peer's
    * history arrives first. After a reboot, peers may know that this node was shut down
@@ -171,9 +132,6 @@ export class EventHistory {
       key: getLogKey(event),
     }));
   });
-  readonly #listNodeEvents = memoizeLast((timeline: readonly ClusterEvent[]) =>
-    timeline.filter(({ kind }) => kind === 'loss' || kind === 'membership'),
-  );
   readonly #selectSharedCached = memoizeLast(
     (
       derived: DerivedMembershipEvents | undefined,
@@ -208,11 +166,16 @@ export class EventHistory {
     this.#eventLog = new ObservedEventRecorder(store, onEvent);
     this.#membershipLog = new MembershipLog(store);
     this.#alertPeriods = new AlertPeriodRecorder(store, onEvent);
+    this.#closer = new RecordCloser(store, this.#membershipLog, {
+      resolveNode,
+      getTimeline: () => this.timeline,
+      listDerivedEvents: () => this.#listEventsOfRecords(),
+      onClosed: (formerIds) => this.#forget(formerIds),
+    });
     try {
       for (const { key } of this.#listDerivedEvents(this.timeline))
         this.#loggedKeys.add(key);
-      for (const event of this.#derived.departures.filter(isNodeFailure))
-        this.#countedIds.add(getEventId(event));
+      this.#failures.markCounted(this.#derived.departures);
     } catch {
       // The exporter must start anyway. Its first read gets the same error, and reports it.
     }
@@ -271,14 +234,14 @@ export class EventHistory {
     nodes: readonly Node[],
     formerIds: readonly number[],
   ): void {
-    for (const id of formerIds) this.#formerIds.add(id);
-    if (this.#formerIds.size > 0) {
+    this.#closer.noteFormerIds(formerIds);
+    if (this.#closer.hasFormerIds) {
       const isSameCorosync = localNodeId === this.#localNodeId && !this.#awaitsNodes;
       const running = isSameCorosync ? this.#store.currentRecord : undefined;
       // The ring without a removed node can be recorded after the nodelist was read.
       if (running?.members.some((id) => !nodes.some((node) => node.id === id))) return;
       if (running) this.reportDerivedEvents();
-      this.#closeRecords(running);
+      this.#closer.close(running);
     }
     this.#nodes = nodes;
     this.#awaitsNodes = false;
@@ -289,7 +252,7 @@ export class EventHistory {
   setLocalNodeId(localNodeId: number): void {
     this.#localNodeId = localNodeId;
     if (this.#store.localRecords.some(({ nodeId }) => nodeId !== localNodeId))
-      this.#closeRecords();
+      this.#closer.close();
     for (const entry of this.#pendingEntries.splice(0))
       this.#append(localNodeId, entry);
   }
@@ -390,106 +353,31 @@ export class EventHistory {
 
   #append(localNodeId: number, entry: MembershipChange): void {
     this.#store.applyClockCorrection();
-    const sequence = this.#handleSequenceReset(localNodeId, entry);
-    if (entry.quorate && this.#store.hasClosedRecords) this.#endStoredOutages(entry);
+    const sequence = this.#closer.handleSequenceReset(localNodeId, entry);
+    if (entry.quorate && this.#store.hasClosedRecords)
+      this.#closer.endStoredOutages(entry);
     this.#membershipLog.append(localNodeId, { ...entry, sequence });
-    this.#limitRecords();
+    this.#closer.limitRecords();
   }
 
-  /** Stores the ends of the outages that were open when their records were closed. */
-  #endStoredOutages({ members, startedAt: time }: MembershipChange): void {
-    const returnedIds = endStoredAbsences(this.#store, members, time);
-    const joined = members
-      .filter(
-        (id) =>
-          returnedIds.includes(id) || this.#closedMemberIds?.includes(id) === false,
-      )
-      .map((id) => ({ id, name: this.resolveNode(id).name }));
-    this.#closedMemberIds = undefined;
-    if (joined.length > 0)
-      this.#store.putEvent({ time, kind: 'membership', joined, left: [] });
-    endStoredQuorumLoss(this.#store, time);
+  /** Lists the events that follow from the records, as they are stored, oldest first. */
+  #listEventsOfRecords(): readonly ClusterEvent[] {
+    const { joins, quorumChanges } = this.#derived;
+    const departures = this.#listDerivedEvents(this.timeline)
+      .map(({ event }) => event)
+      .filter(isNodeDeparture)
+      .map((event) => ({ ...event, evidence: event.evidence ?? {} }));
+    return [...departures, ...joins, ...quorumChanges].sort((a, b) => a.time - b.time);
   }
 
-  #limitRecords(): void {
-    const last = findLastPositionToPrune(this.#store.records);
-    if (last === undefined) return;
-    const current = this.#store.currentRecord?.position;
-    this.#storeDerivedEvents(() =>
-      this.#membershipLog.prune(
-        ({ position }) => position <= last && position !== current,
-      ),
-    );
-  }
-
-  /**
-   * Returns the number under which a ring is recorded. A Corosync that has lost its state directory
-   * numbers its rings from the start. If its peers do so too, the old records are closed, because
-   * they cannot be ordered against new ones.
-   */
-  #handleSequenceReset(localNodeId: number, entry: MembershipChange): number {
-    const { sequence, members, predatesConnection } = entry;
-    const [last] = [...this.#store.localRecords].sort(
-      (a, b) => b.position - a.position,
-    );
-    if (!last || sequence > getRingSequence(last.position)) return sequence;
-    const isSameRing =
-      sequence === getRingSequence(last.position) &&
-      last.bootId === bootId &&
-      `${last.members}` === `${members}` &&
-      !(last.corosyncStopped && predatesConnection);
-    if (isSameRing) return sequence;
-    // No other node records a ring of one, so it can continue the old numbering.
-    if (members.length === 1) return advanceRingSequenceForQuorumChange(last.position);
-    // Continuing the old numbering once closes the outages that are still open.
-    const continued = getRingSequence(last.position) + 1;
-    this.#membershipLog.append(localNodeId, { ...entry, sequence: continued });
-    this.#closeRecords();
-    return sequence;
-  }
-
-  /**
-   * Replaces the records with the events that follow from them, because their node IDs or ring
-   * numbers are about to mean something else. The records of the `running` ring remain.
-   */
-  #closeRecords(running?: MembershipRecord): void {
-    const last = this.#store.localRecords.at(-1);
-    const name = last?.memberNames?.[last.nodeId];
-    const observer = last && name !== undefined ? { id: last.nodeId, name } : undefined;
-    detachObservedEvents(this.#store, this.timeline, observer);
-    if (!running?.quorate)
-      this.#closedMemberIds = this.#store.records.flatMap(({ members }) => members);
-    this.#storeDerivedEvents(() => this.#membershipLog.close(running));
-    endStoredAbsences(this.#store, [...this.#formerIds], Date.now());
+  /** Forgets what was kept under the ring numbers of closed records, and under `formerIds`. */
+  #forget(formerIds: readonly number[]): void {
     this.#loggedKeys.clear();
-    this.#countedIds.clear();
-    for (const id of this.#formerIds) {
-      this.#failureCountByNode.delete(id);
+    this.#failures.forget(formerIds);
+    for (const id of formerIds) {
       this.#membershipLog.servicesByNode.delete(id);
       this.#eventLog.peerClocks.forget(id);
     }
-    this.#formerIds.clear();
-  }
-
-  /** Calls a function that deletes records, and stores the events that were derived from them. */
-  #storeDerivedEvents(deleteRecords: () => void): void {
-    const listDerived = (): readonly ClusterEvent[] => {
-      const { joins, quorumChanges } = this.#derived;
-      const departures = this.#listDerivedEvents(this.timeline)
-        .map(({ event }) => event)
-        .filter(isNodeDeparture)
-        .map((event) => ({ ...event, evidence: event.evidence ?? {} }));
-      return [...departures, ...joins, ...quorumChanges].sort(
-        (a, b) => a.time - b.time,
-      );
-    };
-    const before = listDerived();
-    deleteRecords();
-    const remainingIds = new Set(listDerived().map(getEventId));
-    // The ID of a derived event has a ring number, which can be used again.
-    for (const event of before)
-      if (!remainingIds.has(getEventId(event)))
-        this.#store.putEvent({ ...event, id: undefined });
   }
 
   /**
@@ -502,7 +390,7 @@ export class EventHistory {
     if (!history.isPaced) this.#waitForPeersUntil = 0;
     if (message.records?.length) {
       this.#membershipLog.merge(message.records);
-      this.#limitRecords();
+      this.#closer.limitRecords();
     }
     const peer = this.resolveNode(nodeId);
     this.#eventLog.merge(peer, message, now);
@@ -536,9 +424,9 @@ export class EventHistory {
   reportDerivedEvents(): void {
     const isWaitingForPeers = performance.now() < this.#waitForPeersUntil;
     for (const { event, key } of this.#listDerivedEvents(this.timeline)) {
-      if (this.#isCountableFailure(event)) {
+      if (this.#failures.isCountable(event)) {
         if (isWaitingForPeers && event.node.id === this.#localNodeId) continue;
-        this.#countFailure(event);
+        this.#failures.count(event);
       }
       if (event.time <= this.#logsSince || this.#loggedKeys.has(key)) continue;
       this.#loggedKeys.add(key);
@@ -548,43 +436,9 @@ export class EventHistory {
 
   /** Returns how often and how recently a node has failed. */
   getFailureStats(nodeId: number, timeline = this.timeline): NodeFailureStats {
-    const last = listDeparturesOfNode(
-      this.resolveNode(nodeId),
-      this.#listNodeEvents(timeline),
-    ).find((event) => this.#isCountableFailure(event));
-    const count = this.#failureCountByNode.get(nodeId) ?? 0;
-    if (!last) return { failures: count };
-    const ageSeconds = Math.max(0, getAgeMs(last)) / 1000;
-    return { failures: count, lastFailureAt: last.time, failureAgeSeconds: ageSeconds };
-  }
-
-  #countFailure(failure: NodeFailureEvent): void {
-    const id = getEventId(failure);
-    // An old failure is not marked as counted: it may only look old while a clock is wrong.
-    if (this.#countedIds.has(id) || getAgeMs(failure) > MAX_COUNTED_AGE_MS) return;
-    this.#countedIds.add(id);
-    const nodeId = failure.node.id;
-    this.#failureCountByNode.set(
-      nodeId,
-      (this.#failureCountByNode.get(nodeId) ?? 0) + 1,
-    );
-  }
-
-  /**
-   * Whether an event increases a node's failure counter. Any failure of another node does;
-   * for the local node, a crash does, but isolation from the cluster does not.
-   */
-  #isCountableFailure(event: ClusterEvent): event is NodeFailureEvent {
-    return (
-      isNodeFailure(event) &&
-      (event.died === true || event.node.id !== this.#localNodeId)
-    );
+    return this.#failures.getStats(this.resolveNode(nodeId), timeline);
   }
 }
-
-/** The time since a failure was detected. */
-const getAgeMs = ({ time, noticed = time }: NodeFailureEvent): number =>
-  Date.now() - noticed;
 
 /**
  * Returns the key that prevents an event from being logged twice. It does not depend on node
