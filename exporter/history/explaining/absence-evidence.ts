@@ -18,6 +18,8 @@ export interface KnownNode {
   readonly names: readonly string[];
   /** When it was first seen as a member. */
   readonly since: number;
+  /** When it was removed from the cluster. */
+  readonly until?: number | undefined;
 }
 
 /** The longest time that Corosync needs to miss a node, and a fence device to report success. */
@@ -260,7 +262,8 @@ function isLastToStop(
       (each) => getDepartedNode(each).id === id && isStoppedAt(each, time),
     );
   const others = nodes.filter(
-    ({ id, since }) => since <= time && id !== getDepartedNode(departure).id,
+    ({ id, since, until = Infinity }) =>
+      since <= time && time < until && id !== getDepartedNode(departure).id,
   );
   return others.length > 0 && others.every(({ id }) => isShutDown(id));
 }
