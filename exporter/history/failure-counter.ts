@@ -1,6 +1,8 @@
+import { findRejoinTime } from '../corosync/problems/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
 import {
   type ClusterEvent,
+  getAbsence,
   isNodeFailure,
   type NodeFailureEvent,
 } from '../model/event.ts';
@@ -27,6 +29,7 @@ export interface NodeFailureStats {
 /** Counts each failure of a node once. */
 export class FailureCounter {
   readonly #getLocalNodeId: () => number | undefined;
+  readonly #listStoredEvents: () => readonly ClusterEvent[];
   /**
    * The event IDs of the node failures that this process or an earlier one has added to the
    * failure counters, so that none is added twice.
@@ -37,7 +40,11 @@ export class FailureCounter {
     timeline.filter(({ kind }) => kind === 'loss' || kind === 'membership'),
   );
 
-  constructor(getLocalNodeId: () => number | undefined) {
+  constructor(
+    getLocalNodeId: () => number | undefined,
+    listStoredEvents: () => readonly ClusterEvent[],
+  ) {
+    this.#listStoredEvents = listStoredEvents;
     this.#getLocalNodeId = getLocalNodeId;
   }
 
@@ -70,6 +77,7 @@ export class FailureCounter {
     // An old failure is not marked as counted: it may only look old while a clock is wrong.
     if (this.#countedIds.has(id) || getAgeMs(failure) > MAX_COUNTED_AGE_MS) return;
     this.#countedIds.add(id);
+    if (continuesClosedFailure(failure, this.#listStoredEvents())) return;
     const nodeId = failure.node.id;
     this.#failureCountByNode.set(
       nodeId,
@@ -88,6 +96,24 @@ export class FailureCounter {
     );
   }
 }
+
+/**
+ * Whether a failure falls into an absence that was counted before its records were closed. A node
+ * that was away then brings its own records of that absence.
+ */
+const continuesClosedFailure = (
+  failure: NodeFailureEvent,
+  stored: readonly ClusterEvent[],
+): boolean =>
+  stored
+    .filter(isNodeFailure)
+    .some(
+      (closed) =>
+        closed.evidence !== undefined &&
+        closed.node.id === failure.node.id &&
+        closed.time < (failure.until ?? Infinity) &&
+        failure.time < (findRejoinTime(getAbsence(closed), stored) ?? Infinity),
+    );
 
 /** The time since a failure was detected. */
 const getAgeMs = ({ time, noticed = time }: NodeFailureEvent): number =>

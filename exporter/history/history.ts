@@ -17,20 +17,20 @@ import {
 } from './explaining/derive-events.ts';
 import { buildTimeline } from './explaining/timeline.ts';
 import { FailureCounter, type NodeFailureStats } from './failure-counter.ts';
-import { RecordCloser } from './record-closer.ts';
+import { PEER_WAIT_MS, RecordCloser } from './record-closer.ts';
 import { AlertPeriodRecorder } from './recording/alert-periods.ts';
 import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { listMissedRecoveries } from './recording/missed-recoveries.ts';
+import {
+  dropPresumedFailures,
+  endAbsencesOfRemovedNodes,
+  type Removals,
+} from './removals.ts';
 import { HistoryStore } from './storing/store.ts';
 
 /** An exporter shares all of this period's records and events that only it could observe. */
 const SHARED_PERIOD_MS = 86_400_000;
-/**
- * How long the history waits for the other exporters. On a calm network, the history of every
- * running exporter is expected within this time.
- */
-const PEER_WAIT_MS = 90_000;
 
 /** Options of an `EventHistory`. */
 export interface EventHistoryOptions {
@@ -65,7 +65,10 @@ export class EventHistory {
   readonly #membershipLog: MembershipLog;
   readonly #alertPeriods: AlertPeriodRecorder;
   readonly #closer: RecordCloser;
-  readonly #failures = new FailureCounter(() => this.#localNodeId);
+  readonly #failures = new FailureCounter(
+    () => this.#localNodeId,
+    () => this.#store.events,
+  );
   /** Earlier events are not logged, even if the history file is read later and adds them. */
   readonly #logsSince: number;
   #localNodeId: number | undefined;
@@ -109,15 +112,19 @@ export class EventHistory {
     (
       timeline: readonly ClusterEvent[],
       managerNames: ReadonlyMap<number | undefined, string>,
-    ) =>
-      addEvidenceToDepartures(
-        timeline,
+      removals: Removals,
+    ) => {
+      const explained = addEvidenceToDepartures(
+        dropPresumedFailures(timeline, removals, this.#store.records),
         Array.from(this.#derived.firstSeenAtByNodeId, ([id, since]) => ({
           id,
           since,
+          until: removals.get(id)?.time,
           names: [this.resolveNode(id).name, managerNames.get(id) ?? []].flat(),
         })),
-      ),
+      );
+      return endAbsencesOfRemovedNodes(explained, removals);
+    },
   );
   /** Lists the derived departures, with all their evidence, and the joins, oldest first. */
   readonly #listDerivedEvents = memoizeLast((timeline: readonly ClusterEvent[]) => {
@@ -170,6 +177,11 @@ export class EventHistory {
       resolveNode,
       getTimeline: () => this.timeline,
       listDerivedEvents: () => this.#listEventsOfRecords(),
+      onClosing: () => {
+        // No peer can correct a closed record.
+        this.#waitForPeersUntil = 0;
+        this.reportDerivedEvents();
+      },
       onClosed: (formerIds) => this.#forget(formerIds),
     });
     try {
@@ -186,6 +198,7 @@ export class EventHistory {
     return this.#addEvidenceCached(
       this.#buildTimelineCached(this.#derived, this.#store.eventsVersion),
       this.#managerNamesByNodeId,
+      this.#closer.removals,
     );
   }
 
@@ -214,6 +227,11 @@ export class EventHistory {
     );
   }
 
+  /** The IDs of the members of all recorded rings. */
+  get recordedIds(): ReadonlySet<number> {
+    return this.#store.recordedIds;
+  }
+
   get #derived(): DerivedMembershipEvents {
     const { recordsVersion, currentRecord } = this.#store;
     // Node names can be read later than the membership, so they are part of the key.
@@ -227,32 +245,30 @@ export class EventHistory {
 
   /**
    * Takes the local node ID and the nodelist of a running Corosync. `formerIds` are the IDs whose
-   * machine has gone since the last call. Call it before the history is shared.
+   * machine has gone. Call it before the history is shared.
    */
   confirmNodes(
     localNodeId: number,
     nodes: readonly Node[],
     formerIds: readonly number[],
   ): void {
-    this.#closer.noteFormerIds(formerIds);
-    if (this.#closer.hasFormerIds) {
-      const isSameCorosync = localNodeId === this.#localNodeId && !this.#awaitsNodes;
-      const running = isSameCorosync ? this.#store.currentRecord : undefined;
-      // The ring without a removed node can be recorded after the nodelist was read.
-      if (running?.members.some((id) => !nodes.some((node) => node.id === id))) return;
-      if (running) this.reportDerivedEvents();
-      this.#closer.close(running);
-    }
+    const isStart = localNodeId !== this.#localNodeId || this.#awaitsNodes;
+    this.#closer.noteRemovals(formerIds, isStart);
+    for (const id of formerIds) this.#eventLog.peerClocks.forget(id);
+    if (!isStart) this.#closer.closeIfDue(nodes);
     this.#nodes = nodes;
     this.#awaitsNodes = false;
-    this.setLocalNodeId(localNodeId);
+    this.setLocalNodeId(localNodeId, isStart ? nodes : []);
   }
 
-  /** Sets the ID of the local node. Records that were made under another ID are closed. */
-  setLocalNodeId(localNodeId: number): void {
+  /**
+   * Sets the ID of the local node. Records that were made under another ID, or in a cluster other
+   * than that of `nodesAtStart`, are closed.
+   */
+  setLocalNodeId(localNodeId: number, nodesAtStart: readonly Node[] = []): void {
+    const startedAt = this.#pendingEntries[0]?.startedAt ?? Date.now();
+    this.#closer.closeIfMoved(localNodeId, nodesAtStart, startedAt);
     this.#localNodeId = localNodeId;
-    if (this.#store.localRecords.some(({ nodeId }) => nodeId !== localNodeId))
-      this.#closer.close();
     for (const entry of this.#pendingEntries.splice(0))
       this.#append(localNodeId, entry);
   }
@@ -298,7 +314,9 @@ export class EventHistory {
   /** Records that the local node is still running. It is cheap to call on every read. */
   recordHeartbeat(): void {
     if (this.#localNodeId !== undefined)
-      this.#membershipLog.recordHeartbeat(this.resolveNode, this.#nodes);
+      this.#membershipLog.recordHeartbeat(this.resolveNode, this.#nodes, [
+        ...this.#closer.removals.keys(),
+      ]);
   }
 
   /** Records that the local Corosync is down after a clean stop. It is cheap to call again. */
@@ -353,6 +371,7 @@ export class EventHistory {
 
   #append(localNodeId: number, entry: MembershipChange): void {
     this.#store.applyClockCorrection();
+    this.#closer.closeIfIdIsReused(entry);
     const sequence = this.#closer.handleSequenceReset(localNodeId, entry);
     if (entry.quorate && this.#store.hasClosedRecords)
       this.#closer.endStoredOutages(entry);
@@ -374,10 +393,7 @@ export class EventHistory {
   #forget(formerIds: readonly number[]): void {
     this.#loggedKeys.clear();
     this.#failures.forget(formerIds);
-    for (const id of formerIds) {
-      this.#membershipLog.servicesByNode.delete(id);
-      this.#eventLog.peerClocks.forget(id);
-    }
+    for (const id of formerIds) this.#membershipLog.servicesByNode.delete(id);
   }
 
   /**
@@ -436,6 +452,7 @@ export class EventHistory {
 
   /** Returns how often and how recently a node has failed. */
   getFailureStats(nodeId: number, timeline = this.timeline): NodeFailureStats {
+    if (this.#closer.removals.has(nodeId)) return { failures: 0 };
     return this.#failures.getStats(this.resolveNode(nodeId), timeline);
   }
 }

@@ -1,9 +1,11 @@
 import { getEventId } from '../formats/event-id.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
+import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
-import type { MembershipRecord } from './membership-record.ts';
+import { getRingId, type MembershipRecord } from './membership-record.ts';
 import type { MembershipChange, MembershipLog } from './recording/membership-log.ts';
+import { dateRemoval, type Removals } from './removals.ts';
 import {
   advanceRingSequenceForQuorumChange,
   getRingSequence,
@@ -16,12 +18,20 @@ import {
 import { findLastPositionToPrune } from './storing/retained-records.ts';
 import type { HistoryStore } from './storing/store.ts';
 
+/**
+ * How long the history waits for the other exporters. On a calm network, the history of every
+ * running exporter is expected within this time.
+ */
+export const PEER_WAIT_MS = 90_000;
+
 /** What a `RecordCloser` needs from the history. */
 export interface ClosableHistory {
   readonly resolveNode: (id: number) => Node;
   readonly getTimeline: () => readonly ClusterEvent[];
   /** Lists the events that follow from the current records, oldest first. */
   readonly listDerivedEvents: () => readonly ClusterEvent[];
+  /** Called before a closing, as the last chance to log and count those events. */
+  readonly onClosing: () => void;
   /** Called after a closing, with the IDs whose machine has gone. */
   readonly onClosed: (formerIds: readonly number[]) => void;
 }
@@ -34,8 +44,9 @@ export class RecordCloser {
   readonly #store: HistoryStore;
   readonly #membershipLog: MembershipLog;
   readonly #history: ClosableHistory;
-  /** The IDs whose machine has gone, until the records about it are closed. */
-  readonly #formerIds = new Set<number>();
+  #removals: Removals = new Map();
+  /** Returns when a version of the records was first asked about, on the monotonic clock. */
+  readonly #getChangeTime = memoizeLast((_recordsVersion: number) => performance.now());
   /** The members in the last closed records, until the next ring with quorum. */
   #closedMemberIds: readonly number[] | undefined;
 
@@ -49,14 +60,88 @@ export class RecordCloser {
     this.#history = history;
   }
 
-  /** Whether the records are about a machine that has gone. */
-  get hasFormerIds(): boolean {
-    return this.#formerIds.size > 0;
+  /** The machines that have gone, until the records about them are closed. */
+  get removals(): Removals {
+    return this.#removals;
   }
 
-  /** Notes the IDs whose machine has gone. */
-  noteFormerIds(ids: readonly number[]): void {
-    for (const id of ids) this.#formerIds.add(id);
+  /** Notes the IDs whose machine has gone. `isStart`: the exporter or Corosync has just started. */
+  noteRemovals(ids: readonly number[], isStart: boolean): void {
+    for (const id of ids.filter((each) => !this.#removals.has(each)))
+      this.#removals = new Map(this.#removals).set(
+        id,
+        dateRemoval(id, this.#store.localRecords, isStart),
+      );
+  }
+
+  /** Closes the records if Corosync has started under another ID, or with other peers only. */
+  closeIfMoved(localNodeId: number, nodes: readonly Node[], startedAt: number): void {
+    const { localRecords, recordedIds } = this.#store;
+    const peers = nodes.filter(({ id }) => id !== localNodeId);
+    const hasMoved =
+      localRecords.some(({ nodeId }) => nodeId !== localNodeId) ||
+      (this.#removals.size > 0 &&
+        peers.length > 0 &&
+        peers.every(({ id }) => this.#removals.has(id) || !recordedIds.has(id)));
+    if (!hasMoved) return;
+    // Under another name, this can be a clone of a machine that is still running.
+    const name = this.#recordedLocalNode?.name;
+    if (nodes.some((node) => node.id === localNodeId && node.name === name))
+      this.#membershipLog.noteUncleanReboot(startedAt);
+    this.#close();
+  }
+
+  /**
+   * Closes the records about removed machines once no more evidence is expected, or if a member
+   * of the running ring has been renamed.
+   */
+  closeIfDue(nodes: readonly Node[]): void {
+    const running = this.#store.currentRecord;
+    if (this.#removals.size === 0 || !running || running.corosyncStopped) return;
+    // The ring without a removed node can be recorded after the nodelist was read.
+    if (running.members.some((id) => !nodes.some((node) => node.id === id))) return;
+    if (
+      running.members.some((id) => this.#removals.has(id)) ||
+      this.#hasAllEvidence(running)
+    )
+      this.#close(running);
+  }
+
+  /** Whether all remaining exporters are back, and have had the time to exchange their records. */
+  #hasAllEvidence(running: MembershipRecord): boolean {
+    const { records, recordsVersion } = this.#store;
+    const presentIds = new Set(
+      records
+        .filter((record) => getRingId(record) === getRingId(running))
+        .map(({ nodeId }) => nodeId),
+    );
+    return (
+      performance.now() - this.#getChangeTime(recordsVersion) >= PEER_WAIT_MS &&
+      running.quorate &&
+      records.every(
+        ({ nodeId }) => presentIds.has(nodeId) || this.#removals.has(nodeId),
+      )
+    );
+  }
+
+  /** Closes the records if the ID of a removed machine joins with the ring that is recorded next. */
+  closeIfIdIsReused({
+    members,
+    predatesConnection,
+    startedAt,
+  }: MembershipChange): void {
+    const running = predatesConnection ? undefined : this.#store.currentRecord;
+    if (!members.some((id) => this.#removals.has(id) && !running?.members.includes(id)))
+      return;
+    this.#membershipLog.noteUncleanReboot(startedAt);
+    this.#close(running);
+  }
+
+  /** The local node, as the last record names it. */
+  get #recordedLocalNode(): Node | undefined {
+    const last = this.#store.localRecords.at(-1);
+    const name = last?.memberNames?.[last.nodeId];
+    return last && name !== undefined ? { id: last.nodeId, name } : undefined;
   }
 
   /** Stores the ends of the outages that were open when their records were closed. */
@@ -108,7 +193,7 @@ export class RecordCloser {
     // Continuing the old numbering once closes the outages that are still open.
     const continued = getRingSequence(last.position) + 1;
     this.#membershipLog.append(localNodeId, { ...entry, sequence: continued });
-    this.close();
+    this.#close();
     return sequence;
   }
 
@@ -116,17 +201,21 @@ export class RecordCloser {
    * Replaces the records with the events that follow from them, because their node IDs or ring
    * numbers are about to mean something else. The records of the `running` ring remain.
    */
-  close(running?: MembershipRecord): void {
-    const last = this.#store.localRecords.at(-1);
-    const name = last?.memberNames?.[last.nodeId];
-    const observer = last && name !== undefined ? { id: last.nodeId, name } : undefined;
-    detachObservedEvents(this.#store, this.#history.getTimeline(), observer);
+  #close(running?: MembershipRecord): void {
+    const formerIds = [...this.#removals.keys()];
+    this.#history.onClosing();
+    detachObservedEvents(
+      this.#store,
+      this.#history.getTimeline(),
+      this.#recordedLocalNode,
+    );
     if (!running?.quorate)
       this.#closedMemberIds = this.#store.records.flatMap(({ members }) => members);
-    this.#storeDerivedEvents(() => this.#membershipLog.close(running));
-    endStoredAbsences(this.#store, [...this.#formerIds], Date.now());
-    this.#history.onClosed([...this.#formerIds]);
-    this.#formerIds.clear();
+    this.#storeDerivedEvents(() => this.#membershipLog.close(running, formerIds));
+    for (const [id, { time }] of this.#removals)
+      endStoredAbsences(this.#store, [id], time);
+    this.#removals = new Map();
+    this.#history.onClosed(formerIds);
   }
 
   /** Calls a function that deletes records, and stores the events that were derived from them. */

@@ -103,7 +103,12 @@ export class HistoryRecorder {
     return this.#history.recordedNames;
   }
 
-  /** Takes the local node ID and the nodelist, and closes the records about `formerIds`. */
+  /** The IDs of the members of all recorded rings. */
+  get recordedIds(): ReadonlySet<number> {
+    return this.#history.recordedIds;
+  }
+
+  /** Takes the local node ID, the nodelist, and the IDs whose machine has gone. */
   confirmNodes(
     localId: number,
     nodes: readonly Node[],

@@ -80,7 +80,7 @@ export function createMonitorParts(
       onQuorumChange: (event) => history.listener.onQuorumChange(event),
       onRings: (rings) => history.listener.onRings(rings),
       onConfiguration: (configuration, localId) => {
-        const formerIds = formerNodes.update(configuration);
+        const formerIds = formerNodes.update(configuration, history.recordedIds);
         corosync.forgetNodes(formerIds);
         peers.forgetNodes(formerIds);
         history.confirmNodes(localId, configuration.nodes, formerIds);

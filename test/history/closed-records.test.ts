@@ -395,7 +395,7 @@ test('a ring that an exporter is in again after a closing keeps the records of i
 test('after a closing, quorum is gained once, and a ring without a new node lists no join', () => {
   const machine = createUsedMachine();
   machine.enter(21, [1], { quorate: false, departures: { 2: {}, 3: {} } });
-  machine.configure('ab');
+  machine.configure('xb');
   const { length } = machine.history.timeline;
   for (const sequence of [25, 29]) machine.enter(sequence, [1, 2]);
   expect(
@@ -427,3 +427,47 @@ test('a fencing is matched by the name that Pacemaker has for a node, also after
   machine.configure('ab');
   expect(machine.departures).toEqual(['c stopped responding and was fenced by a']);
 });
+
+test('a ring that forms right after a closing does not keep the name of the removed node', () => {
+  const machine = createUsedMachine();
+  machine.enter(21, [1, 2], { departures: { 3: {} } });
+  machine.history.confirmNodes(1, machine.nodes.slice(0, 2), [2, 3]);
+  machine.enter(25, [1, 2]);
+  expect([...machine.history.recordedNames.keys()]).toEqual([1, 2]);
+});
+
+test.each([false, true])(
+  'a node that was removed under an earlier release is no part of a later stop of the cluster (stale name: %s)',
+  (isNameStale) => {
+    const machine = new Machine('abc', 1);
+    const shutdown = { shutdownSignal: 'corosync' };
+    machine.enter(9, [1, 2, 3]);
+    machine.enter(13, [1, 2], { departures: { 3: shutdown } });
+    const last = buildPeerRecord(2, 13, [1, 2], 'b');
+    // Version 1.0.1 only stopped recording the name.
+    const dropName = () =>
+      machine.history.confirmNodes(1, machine.nodes.slice(0, 2), []);
+    if (!isNameStale) dropName();
+    machine.history.recordHeartbeat();
+    vi.advanceTimersByTime(86_400_000);
+    machine.enter(17, [1], { quorate: false, departures: { 2: shutdown } });
+    machine.stopCorosync();
+    dropName();
+    machine.enter(21, [1], {
+      quorate: false,
+      predatesConnection: true,
+      followsRestart: true,
+    });
+    machine.startExporter();
+    machine.configure('ab');
+    machine.enter(25, [1, 2]);
+    machine.receive(
+      { ...last, corosyncStopped: true },
+      { ...buildPeerRecord(2, 25, [1, 2], 'b'), corosyncRestarted: true },
+    );
+    expect(machine.incidents.map(({ title }) => title)).toEqual([
+      'The cluster was stopped',
+      'Corosync stopped on c',
+    ]);
+  },
+);

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { listChangedCmapKeys } from '../../exporter/corosync/changed-keys.ts';
 import { FormerNodeDetector } from '../../exporter/corosync/former-nodes.ts';
 import { buildDemoNodeCmapKeys } from '../../exporter/demo/scenario.ts';
@@ -10,6 +10,12 @@ import { changes, corosync, pass, read, scrape } from '../support/simulation.ts'
 
 // A running exporter on node1 sees the nodelist change. closed-records.test.ts has the cases in
 // which its own Corosync restarts.
+
+// The duration of a ring is measured by the uptime, which must follow the fake timers.
+vi.mock('node:os', async (original) => ({
+  ...(await original()),
+  uptime: () => 86_400 + performance.now() / 1000,
+}));
 
 const NAME = 'nodelist.node.4.name';
 const ALL = [1, 2, 3, 4, 5];
@@ -146,6 +152,9 @@ test('an incident keeps its title when its nodes are removed, and ends when quor
   const titles = ['node4 and node5 left unexpectedly', 'Quorum lost'];
   expect(await listTitles()).toEqual(titles);
   await remove(3);
+  expect(await listTitles()).toEqual(titles);
+  // The new name of a member closes the records at once.
+  await configure({ 'nodelist.node.0.name': 'fresh' });
   await join([1, 2]);
   expect(await listTitles()).toEqual(titles);
   expect((await listIncidents())[1].events.map(({ text }) => text).slice(-2)).toEqual([
@@ -226,6 +235,35 @@ test.each([
     expect(formerIds).toEqual(expected);
   },
 );
+
+test.each([
+  ['link 0 is removed', ['1 2,3 4', '- 2,- 4'], []],
+  ['link 0 returns with one new address', ['1 2,3 4', '- 2,- 4', '1 2,5 4'], []],
+  ['all nodes get new addresses', ['1,2', '3,4'], []],
+  ['two of three nodes swap their addresses', ['1,2,3', '1,3,2'], [2, 3]],
+  ['a cluster of one becomes part of another', ['1', '2,3'], [1]],
+  ['a node without link 0 gets a new address', ['- 2,- 4', '- 2,- 5'], [2]],
+])('if %s, the addresses %j make %j former IDs', (_, nodelists, expected) => {
+  const detector = new FormerNodeDetector(new Map());
+  const parseNode = (text, index) => ({
+    id: index + 1,
+    name: `node${index + 1}`,
+    links: text
+      .split(' ')
+      .flatMap((host, number) =>
+        host === '-' ? [] : { number, address: `192.0.2.${host}` },
+      ),
+  });
+  expect(
+    nodelists.flatMap((text) =>
+      detector.update({
+        nodes: text.split(',').map(parseNode),
+        hasNodeList: true,
+        hash: 1,
+      }),
+    ),
+  ).toEqual(expected);
+});
 
 test('the removal of a node changes no address of the nodes behind it', () => {
   const list = (...nodes) =>

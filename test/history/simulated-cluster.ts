@@ -204,6 +204,9 @@ export class SimulatedCluster {
   /** IDs of the nodes whose Corosync has lost its last ring sequence number. */
   readonly #nodesWithResetRing = new Set<number>();
 
+  /** The cmap keys that the operator has changed or deleted in corosync.conf. */
+  readonly #editedKeys: Record<string, string | number | undefined> = {};
+
   constructor(size: number, startTime: number) {
     this.now = startTime;
     const path = join(tempDir, `cluster-${++count}`);
@@ -341,6 +344,26 @@ export class SimulatedCluster {
     rmSync(join(this.machine(id).stateDir, 'story'));
   }
 
+  /** Deletes the last node of the nodelist. */
+  async removeNode(id: number): Promise<void> {
+    for (const key of Object.keys(buildDemoNodeCmapKeys(id)))
+      this.#editedKeys[key] = undefined;
+    await this.#reload();
+  }
+
+  /** Renames a node, or adds a deleted one again. */
+  async listNode(id: number, name: string): Promise<void> {
+    Object.assign(this.#editedKeys, buildDemoNodeCmapKeys(id), {
+      [`nodelist.node.${id - 1}.name`]: name,
+    });
+    await this.#reload();
+  }
+
+  async #reload(): Promise<void> {
+    for (const { corosync } of this.machines) corosync?.configure(this.#editedKeys);
+    await this.poll(2);
+  }
+
   #createCorosync(id: number): void {
     const machine = this.machine(id);
     const corosync = new ClusteredCorosync(id);
@@ -353,6 +376,7 @@ export class SimulatedCluster {
         {},
         ...this.machines.map((each) => buildDemoNodeCmapKeys(each.id)),
       ),
+      ...this.#editedKeys,
     });
     for (const other of this.machines) {
       const numbers = other === machine ? [0] : [0, 1];

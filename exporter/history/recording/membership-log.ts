@@ -161,11 +161,13 @@ export class MembershipLog {
   /**
    * Updates the duration of the local node's current membership record, to show that the node
    * is still running. It does so only if the heartbeat interval has elapsed, or the local
-   * resources or the names of the members and the `configured` nodes have changed.
+   * resources or the names of the members and the `configured` nodes have changed. The absent
+   * `formerIds` are recorded without a name, so that a restarted exporter still finds them gone.
    */
   recordHeartbeat(
     resolveNode: (id: number) => Node,
     configured: readonly Node[],
+    formerIds: readonly number[],
   ): void {
     const record = this.#store.currentRecord;
     // Heartbeats must not pile up while the disk hangs.
@@ -177,6 +179,8 @@ export class MembershipLog {
         .filter(({ id, name }) => name !== `${id}`)
         .map(({ id, name }) => [id, name]),
     );
+    for (const id of formerIds)
+      if (!record.members.includes(id)) memberNames[id] = `${id}`;
     const isUnchanged =
       services.join() === (record.services ?? []).join() &&
       isDeepStrictEqual(memberNames, record.memberNames ?? {});
@@ -229,6 +233,31 @@ export class MembershipLog {
   }
 
   /**
+   * If the last boot ended without a clean stop, and this one has no record yet, adds a ring of
+   * one under the old ID and numbering. Records that are closed then still show the crash.
+   */
+  noteUncleanReboot(startedAt: number): void {
+    const last = this.#store.localRecords.at(-1);
+    if (
+      !last ||
+      last.bootId === bootId ||
+      last.corosyncStopped ||
+      last.exitedForShutdown !== undefined
+    )
+      return;
+    const { nodeId, position, memberNames } = last;
+    const ring = {
+      sequence: advanceRingSequenceForQuorumChange(position),
+      representative: nodeId,
+      members: [nodeId],
+      quorate: false,
+      startedAt,
+      predatesConnection: true,
+    };
+    this.#store.putRecord({ ...createRecord(nodeId, ring, undefined), memberNames });
+  }
+
+  /**
    * Merges records from a peer. Every exporter keeps all records, and the newer version of
    * a record always wins, so the result does not depend on the sender or the order.
    */
@@ -250,8 +279,8 @@ export class MembershipLog {
     this.#store.deleteRecords(isPruned);
   }
 
-  /** Deletes all records, except those of the `running` ring. */
-  close(running: MembershipRecord | undefined): void {
+  /** Deletes all records, except those of the `running` ring, which forgets the `formerIds`. */
+  close(running: MembershipRecord | undefined, formerIds: readonly number[]): void {
     // The key alone can be used again, if the ring numbers have started again.
     const identify = (record: MembershipRecord): string =>
       `${getMembershipRecordKey(record)} ${record.startedAt}`;
@@ -261,7 +290,13 @@ export class MembershipLog {
         .map(identify),
     );
     this.prune((record) => closed.has(identify(record)));
-    if (running) this.#store.putRecord({ ...running, journalBootId });
+    if (!running) return;
+    const memberNames = Object.fromEntries(
+      Object.entries(running.memberNames ?? {}).filter(
+        ([id]) => !formerIds.includes(Number(id)),
+      ),
+    );
+    this.#store.putRecord({ ...running, journalBootId, memberNames });
   }
 }
 

@@ -10,6 +10,7 @@ import {
 import type { ClusterEvent } from '../../model/event.ts';
 import { withDeadline } from '../../util/deadline.ts';
 import { log } from '../../util/log.ts';
+import { memoizeLast } from '../../util/memoize.ts';
 import { bootId, ClockStepDetector } from '../clock.ts';
 import {
   extendRecordDurationToNow,
@@ -50,6 +51,10 @@ export class HistoryStore {
   #currentRecordKey = '';
   #eventsVersion = 0;
   #recordsVersion = 0;
+  readonly #collectRecordedIds = memoizeLast(
+    (_recordsVersion: number) =>
+      new Set(this.records.flatMap(({ members }) => members)),
+  );
 
   /** Creates a store from the text of a history file. Nothing is persisted. */
   constructor(text = '') {
@@ -147,6 +152,11 @@ export class HistoryStore {
   /** The membership records that this node made itself. */
   get localRecords(): readonly MembershipRecord[] {
     return this.records.filter(isRecordedByLocalNode);
+  }
+
+  /** The IDs of the members of all recorded rings. */
+  get recordedIds(): ReadonlySet<number> {
+    return this.#collectRecordedIds(this.#recordsVersion);
   }
 
   /** Whether records have been replaced with events. No other stored event has `evidence`. */

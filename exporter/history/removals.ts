@@ -1,0 +1,121 @@
+// What follows from the removal of a machine while the records about it are still open.
+
+import { findRejoinTime } from '../corosync/problems/departures.ts';
+import {
+  type ClusterEvent,
+  getAbsence,
+  getDepartedNode,
+  isNodeDeparture,
+  isNodeFailure,
+  type NodeFailureEvent,
+} from '../model/event.ts';
+import { bootId } from './clock.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from './exchanging/clock-offset.ts';
+import { isRecordedByLocalNode, type MembershipRecord } from './membership-record.ts';
+
+/** The end of a machine's use of a node ID. */
+export interface Removal {
+  /** When it was found, or an estimate if an earlier process has recorded it. */
+  readonly time: number;
+  /** If it happened while the local node was stopped cleanly: when that stop began. */
+  readonly localStopAt?: number | undefined;
+}
+
+/** The removals whose records are still open, by node ID. */
+export type Removals = ReadonlyMap<number, Removal>;
+
+/** Dates a removal that has just been found. `isStart`: the exporter or Corosync has just started. */
+export function dateRemoval(
+  id: number,
+  localRecords: readonly MembershipRecord[],
+  isStart: boolean,
+): Removal {
+  const time = estimateEarlierRemoval(id, localRecords);
+  if (time !== undefined) return { time };
+  const last = localRecords.at(-1);
+  const wasStopped =
+    isStart &&
+    last &&
+    (last.corosyncStopped || (last.exitedForShutdown && last.bootId !== bootId));
+  return {
+    time: Date.now(),
+    localStopAt: wasStopped ? last.startedAt + last.durationMs : undefined,
+  };
+}
+
+/**
+ * Estimates when a node was removed, if the last records no longer name it. That can be years
+ * before the exporter's start.
+ */
+function estimateEarlierRemoval(
+  id: number,
+  localRecords: readonly MembershipRecord[],
+): number | undefined {
+  const records = localRecords.filter(({ memberNames }) => memberNames);
+  const names = records.map(({ memberNames }) => memberNames?.[id]);
+  const index = names
+    .map((name) => name !== undefined && name !== `${id}`)
+    .lastIndexOf(true);
+  const next = records[index + 1];
+  if (!next) return undefined;
+  // Before version 1.0.2, a name could remain in the records until Corosync was restarted.
+  const wasNameStale = next.startMissed && names[index + 1] === undefined;
+  const { startedAt, durationMs } = wasNameStale ? (records[index] ?? next) : next;
+  // The node has no part in what ended that ring, which the peers can date a little earlier.
+  return startedAt + Math.max(0, durationMs - CLOCK_SKEW_TOLERANCE_MS);
+}
+
+/** Ends the open absences of removed machines, which never return. */
+export const endAbsencesOfRemovedNodes = (
+  timeline: readonly ClusterEvent[],
+  removals: Removals,
+): readonly ClusterEvent[] =>
+  timeline.map((event) => {
+    if (!isNodeDeparture(event)) return event;
+    const removal = removals.get(getDepartedNode(event).id);
+    return removal && findRejoinTime(getAbsence(event), timeline) === undefined
+      ? { ...event, until: Math.max(removal.time, event.time) }
+      : event;
+  });
+
+/**
+ * Drops the failures that no node has observed, from a clean stop of the local node in which it
+ * missed a removal. The evidence of a clean shutdown may never arrive then: the removed machine
+ * has it, or a peer that has closed its records.
+ */
+export function dropPresumedFailures(
+  timeline: readonly ClusterEvent[],
+  removals: Removals,
+  records: readonly MembershipRecord[],
+): readonly ClusterEvent[] {
+  const findReturnTime = (stopAt: number): number =>
+    records.find(
+      (each) => isRecordedByLocalNode(each) && each.quorate && each.startedAt > stopAt,
+    )?.startedAt ?? Infinity;
+  const isDuringStop = ({ time, noticed = time }: NodeFailureEvent): boolean =>
+    [...removals.values()].some(
+      ({ localStopAt = Infinity }) =>
+        localStopAt < noticed &&
+        time < findReturnTime(localStopAt) + CLOCK_SKEW_TOLERANCE_MS,
+    );
+  return timeline.filter(
+    (event) =>
+      !isNodeFailure(event) || !isDuringStop(event) || wasObserved(event, records),
+  );
+}
+
+/** Whether a node was seen to leave unannounced, or has itself reported the end of its boot. */
+function wasObserved(
+  { node, ring, died }: NodeFailureEvent,
+  records: readonly MembershipRecord[],
+): boolean {
+  const hasWitness = records.some(({ position, departures, corosyncRestarted }) => {
+    const departure = position === ring && !corosyncRestarted && departures?.[node.id];
+    return departure && !departure.shutdownSignal;
+  });
+  const [last] = records
+    .filter((each) => each.bootId === node.boot)
+    .sort((a, b) => b.position - a.position);
+  // A peer sends its current record without a duration, and again once that has ended.
+  return hasWitness || (died === true && last !== undefined && last.durationMs > 0);
+}

@@ -1,0 +1,102 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+// The nodelist changes while the evidence about an absence is still on another node.
+
+afterEach(() => vi.useRealTimers());
+
+const RESET_AND_REMOVAL =
+  'shutDown 5, 02:00, partition 1 2 4 | 3, 10 s, crash 3, heal, removeNode 5';
+
+async function play(size: number, script: string): Promise<SimulatedCluster> {
+  const cluster = await SimulatedCluster.start(size);
+  await cluster.run(`settle, 01:00, ${script}, settle`);
+  return cluster;
+}
+
+/** Returns the counts of the nodes for which an exporter has a count or the time of a failure. */
+const readFailures = async (cluster: SimulatedCluster, id: number) =>
+  Object.fromEntries(
+    (await cluster.readState(id)).membershipStats
+      .filter(({ failures, lastFailureAt }) => failures || lastFailureAt)
+      .map(({ node, failures }) => [node.name, failures]),
+  );
+
+test.for([
+  {
+    title: 'a power failure is listed although a dead node is deleted before the start',
+    size: 4,
+    script: 'crash 1 2 3 4, removeNode 4, boot 1 2 3',
+    incident: '00:59 node1, node2 and node3 crashed, node4 left unexpectedly',
+    failures: { node1: 1, node2: 1, node3: 1 },
+  },
+  {
+    title:
+      'the absence of a node is explained although another one was removed meanwhile',
+    size: 5,
+    script: `${RESET_AND_REMOVAL}, 5 min, boot 3`,
+    incident: '02:00 node3 was isolated, then reset or lost power',
+    failures: { node3: 1 },
+  },
+  {
+    title: 'a node that is shut down last and then deleted has not failed',
+    size: 4,
+    script: 'shutDown 1 2 3 4, removeNode 4, boot 1 2 3',
+    incident: '01:00 Corosync stopped on all 3 nodes',
+    failures: {},
+  },
+  {
+    title: 'a stop of the cluster right after a removal does not lack the removed node',
+    size: 4,
+    script: 'crash 4, 02:00, removeNode 4, shutDown 1 2 3, boot 1 2 3',
+    incident: '02:00 The cluster was stopped',
+    failures: {},
+  },
+])('$title', async ({ size, script, incident, failures }) => {
+  const cluster = await play(size, script);
+  for (const isClosed of [false, true]) {
+    if (isClosed) await cluster.run('5 min');
+    for (const id of [1, 3]) {
+      expect((await cluster.getIncidents(id))[0]).toBe(incident);
+      expect(await readFailures(cluster, id)).toEqual(failures);
+      expect(cluster.machine(id).store?.hasClosedRecords).toBe(isClosed);
+    }
+  }
+});
+
+test('a failure counts once if another node is replaced before the return', async () => {
+  const cluster = await play(
+    5,
+    `${RESET_AND_REMOVAL}, listNode 5 node5, reinstall 5, boot 5, boot 3`,
+  );
+  expect(await readFailures(cluster, 1)).toEqual({ node3: 1 });
+  await cluster.run('crash 3');
+  expect(await readFailures(cluster, 1)).toEqual({ node3: 2 });
+});
+
+test('a node counts its own crash although a successor is in its first ring', async () => {
+  const cluster = await play(
+    3,
+    'crash 1 2 3, listNode 3 fresh, reinstall 3, bootWithoutExporter 1 2 3, startExporter 1',
+  );
+  expect(await readFailures(cluster, 1)).toEqual({ node1: 1 });
+});
+
+test.for([
+  [
+    'was stopped after the removal',
+    'removeNode 4, stopExporter 1 upgraded',
+    'startExporter 1',
+  ],
+  [
+    'knows the removed node only from its peers',
+    'shutDown 1, removeNode 4, reinstall 1, boot 1, settle',
+    '1 s',
+  ],
+])('an exporter that %s does not blame the successor', async ([, before, after]) => {
+  const cluster = await play(
+    4,
+    `crash 4, 02:00, ${before}, listNode 4 node4, reinstall 4, boot 4, ${after}`,
+  );
+  expect(await readFailures(cluster, 1)).toEqual({});
+});
