@@ -1,9 +1,10 @@
-// The four properties of docs/design/event-history.md, checked against what was really done.
+// The properties of docs/design/event-history.md, checked against what was really done.
 import type { HistoryJsonV1 } from '../../exporter/http/api/history-v1.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { readEvents } from '../history/lab-history.ts';
 import type { Exporter } from '../lab/exporter.ts';
 import { pollUntil } from '../lab/processes.ts';
-import type { Machine, Member, Site } from './site.ts';
+import type { Failure, Machine, Member, Site } from './site.ts';
 
 /** How long a finding may last after a step. */
 const SETTLING_MS = 45_000;
@@ -39,6 +40,11 @@ async function readProblems(
   ).filter(({ check }) => !UNRELATED_CHECK.test(check));
 }
 
+const isEventOfFailure = (event: ClusterEvent, { name, time }: Failure): boolean =>
+  event.kind === 'loss' &&
+  event.node.name === name &&
+  Math.abs(time - event.time) < FAILURE_TIME_ERROR_MS;
+
 /** Finds violations of the properties. */
 export class PropertyChecker {
   readonly violations: string[] = [];
@@ -50,26 +56,38 @@ export class PropertyChecker {
     this.#site = site;
   }
 
-  /** Checks the first three properties on every node, once a step is finished. */
+  /** Checks on every node that nothing is false and no failure is lost, once a step is finished. */
   async checkCompleteCluster(): Promise<void> {
     await this.#site.waitForHistoryExchange();
     await this.#expectNone(this.#site.members, async (observer) => [
       ...(await this.#findFalseAlarms(observer)),
       ...(await this.#findFalseFailures(observer)),
+      ...(await this.#findLostFailures(observer)),
       ...(await this.#findRetoldIncidents(observer)),
     ]);
+    await this.rememberIncidents();
+  }
+
+  /** Notes what each node lists, which later steps must not change. */
+  async rememberIncidents(): Promise<void> {
     for (const member of this.#site.members)
       this.#earlierIncidents.set(member.machine, await readIncidents(member));
   }
 
-  /** Checks that a real failure is alerted, counted once and logged. */
-  async checkFailure(victim: Member, cause: () => Promise<void>): Promise<void> {
+  /** Requires these nodes to list and count a failure after every step from now on. */
+  requireFailure({ witnesses }: Failure, observers: readonly Member[]): void {
+    for (const { machine } of observers) witnesses.set(machine, machine.exporter);
+  }
+
+  /** Cuts the power of a node, and checks that the failure is alerted, counted once and logged. */
+  async checkFailure(victim: Member): Promise<Failure> {
     const others = this.#site.members.filter((member) => member !== victim);
     const readCount = (observer: Member) =>
       readNodeSeries(observer, 'losses_total', victim);
     const counts = await Promise.all(others.map(readCount));
     const logLengths = others.map((member) => getExporter(member).logLines.length);
-    await cause();
+    const failure = await this.#site.cutPower(victim);
+    this.requireFailure(failure, others);
     await this.#site.waitForRing(others);
     await this.#expectNone(others, async (observer, index) => {
       const increase = Number(await readCount(observer)) - Number(counts[index]);
@@ -84,6 +102,7 @@ export class PropertyChecker {
           `has not logged the failure of ${victim.name}`,
       ];
     });
+    return failure;
   }
 
   /** Checks that every node knows of the last crash, once the node is back. */
@@ -94,6 +113,21 @@ export class PropertyChecker {
       const last = events.findLast((event) => event.kind === 'loss');
       const isExplained = last?.died && last.node.name === name;
       return [!isExplained && `does not say that ${name} crashed`];
+    });
+  }
+
+  /** Checks that every node lists a stop of every node, and its end, since a time. */
+  async checkAllStopsAreListed(since: number): Promise<void> {
+    const { members } = this.#site;
+    await this.#site.waitForHistoryExchange();
+    await this.#expectNone(members, async (observer) => {
+      const stopped = (await readEvents(getExporter(observer))).flatMap((event) =>
+        event.kind === 'membership' && (event.until ?? 0) > since ? event.left : [],
+      );
+      return members.map(
+        ({ name }) =>
+          !stopped.some((node) => node.name === name) && `lists no stop of ${name}`,
+      );
     });
   }
 
@@ -123,13 +157,33 @@ export class PropertyChecker {
     const unlisted = [...this.#site.failures];
     for (const event of await readEvents(getExporter(observer))) {
       if (event.kind !== 'loss') continue;
-      const index = unlisted.findIndex(
-        ({ name, time }) =>
-          name === event.node.name &&
-          Math.abs(time - event.time) < FAILURE_TIME_ERROR_MS,
-      );
+      const index = unlisted.findIndex((failure) => isEventOfFailure(event, failure));
       if (index < 0) findings.push(`lists a failure of ${event.node.name} too many`);
       else unlisted.splice(index, 1);
+    }
+    return findings;
+  }
+
+  async #findLostFailures(observer: Member): Promise<string[]> {
+    const { failures, members } = this.#site;
+    const findings: string[] = [];
+    const events = await readEvents(getExporter(observer));
+    for (const failure of failures) {
+      if (!failure.witnesses.has(observer.machine)) continue;
+      const index = events.findIndex((event) => isEventOfFailure(event, failure));
+      if (index < 0) findings.push(`does not list a failure of ${failure.name}`);
+      else events.splice(index, 1);
+    }
+    for (const member of members.filter(({ machine }) => machine.failures > 0)) {
+      const { length } = failures
+        .filter(({ machine }) => machine === member.machine)
+        .slice(-member.machine.failures)
+        .filter(
+          ({ witnesses }) => witnesses.get(observer.machine) === getExporter(observer),
+        );
+      const count = (await readNodeSeries(observer, 'losses_total', member)) ?? 0;
+      if (count < length)
+        findings.push(`counts ${count} of ${length} failures of ${member.name}`);
     }
     return findings;
   }

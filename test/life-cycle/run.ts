@@ -14,6 +14,9 @@ const { SEED = `${Date.now()}`, SEQUENCES = '20', RELEASE = 'current' } = proces
 if (!isRelease(RELEASE)) throw new Error(`Unknown release ${RELEASE}`);
 console.log(`SEED=${SEED}`);
 
+/** The releases from which the sequences upgrade, in turn. The others begin with stock machines. */
+const EARLIER_RELEASES = ['1.0.1', undefined, '1.0.2', undefined, undefined] as const;
+
 const sequences = Array.from({ length: Number(SEQUENCES) }, (_, index) => ({
   name: `${index + 1}`,
   estimatedSeconds: 300,
@@ -27,6 +30,7 @@ const sequences = Array.from({ length: Number(SEQUENCES) }, (_, index) => ({
       seed + 1,
       [...Array(5).fill('random'), 'fail'],
       RELEASE,
+      EARLIER_RELEASES[index % EARLIER_RELEASES.length],
     );
     const result = violations.length > 0 ? violations : ['passed'];
     console.log([`== sequence ${index + 1}`, ...log, ...result].join('\n'));

@@ -5,7 +5,7 @@ import { createRandom } from '../../bench/endurance/random.ts';
 import type { Release } from '../lab/releases.ts';
 import { PropertyChecker } from './properties.ts';
 import { Site } from './site.ts';
-import { choose, type StepName, setUp, steps } from './steps.ts';
+import { choose, type StepName, setUp, setUpAndUpgrade, steps } from './steps.ts';
 
 /** What was done in a sequence, and what was wrong after its last step. */
 export interface SequenceResult {
@@ -15,12 +15,14 @@ export interface SequenceResult {
 
 /**
  * Sets a cluster up, and plays steps until one violates a property. `plan` has the name of each
- * step, or `random`. The seed decides everything else.
+ * step, or `random`. With `upgradesFrom`, the cluster begins under that release. The seed decides
+ * everything else.
  */
 export async function playSequence(
   seed: number,
   plan: readonly (StepName | 'random')[],
   release: Release = 'current',
+  upgradesFrom?: Release,
 ): Promise<SequenceResult> {
   const site = await Site.create(release);
   const checker = new PropertyChecker(site);
@@ -34,7 +36,11 @@ export async function playSequence(
     await checker.checkCompleteCluster();
   };
   try {
-    await play('setUp', setUp);
+    if (upgradesFrom)
+      await play(`upgrade from ${upgradesFrom}`, (context) =>
+        setUpAndUpgrade(context, upgradesFrom),
+      );
+    else await play('setUp', setUp);
     for (const planned of plan) {
       const possible = (Object.keys(steps) as StepName[]).filter((name) =>
         steps[name].sizes.includes(site.members.length),
@@ -44,6 +50,7 @@ export async function playSequence(
       if (!possible.includes(name)) await play('add', steps.add.run);
       await play(name, steps[name].run);
     }
+    await play('closing', () => site.waitForClosing());
   } catch (error) {
     checker.violations.push(`the lab failed: ${(error as Error).stack}`);
   }

@@ -4,6 +4,7 @@ import { parseHistoryFile } from '../../exporter/formats/history-file.ts';
 import {
   getRingId,
   isRecordedByLocalNode,
+  type MembershipRecord,
 } from '../../exporter/history/membership-record.ts';
 import { readHistoryFile } from '../history/lab-history.ts';
 import { generateCorosyncConf } from '../lab/corosync-conf.ts';
@@ -29,6 +30,15 @@ export interface Member {
   readonly name: string;
 }
 
+/** A loss of power that the test has caused. */
+export interface Failure {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly time: number;
+  /** The machines that must list it from now on, each with the process that must count it. */
+  readonly witnesses: Map<Machine, Exporter | undefined>;
+}
+
 const NAMESPACES = 6;
 const TIMEOUT_MS = 240_000;
 
@@ -39,16 +49,19 @@ export class Site {
   /** Machines that were removed in good order. They keep their disks. */
   retired: readonly Machine[] = [];
   /** Every real failure. */
-  readonly failures: { readonly name: string; readonly time: number }[] = [];
-  readonly #release: Release;
+  readonly failures: Failure[] = [];
+  /** The release of the exporters that are started next. */
+  release: Release;
+  /** The lab's network of each link in corosync.conf, by link number. */
+  networks: readonly (number | undefined)[] = [0, 1];
 
   private constructor(lab: Lab, release: Release) {
     this.lab = lab;
-    this.#release = release;
+    this.release = release;
   }
 
   static async create(release: Release): Promise<Site> {
-    const lab = await Lab.up({ nodes: NAMESPACES });
+    const lab = await Lab.up({ nodes: NAMESPACES, links: 2 });
     await Promise.all(lab.nodes.map((node) => node.stop()));
     return new Site(lab, release);
   }
@@ -73,7 +86,7 @@ export class Site {
     this.deleteCorosyncState(machine);
     rmSync(host.configFile, { force: true });
     if (isStock) {
-      writeConfig(host, 'debian', [formatNode(1, 'node1', '127.0.0.1')]);
+      writeConfig(host, 'debian', [formatNode(1, 'node1', ['127.0.0.1'])]);
       await host.start();
     }
     await this.startExporter(machine);
@@ -87,7 +100,7 @@ export class Site {
   async startExporter(machine: Machine): Promise<void> {
     const { nodeid } = machine.host;
     const options = createOptionsWithStateDir(this.lab, nodeid);
-    machine.exporter = new Exporter(this.lab, nodeid, options, [], this.#release);
+    machine.exporter = new Exporter(this.lab, nodeid, options, [], this.release);
     await machine.exporter.scrapeUntil(() => true, TIMEOUT_MS, 700);
   }
 
@@ -95,7 +108,15 @@ export class Site {
   async configure(members: readonly Member[]): Promise<void> {
     this.members = members;
     const nodes = members.map(({ id, name, machine }) =>
-      formatNode(id, name, getLinkAddress(machine.host.nodeid, 0)),
+      formatNode(
+        id,
+        name,
+        this.networks.map((network) =>
+          network === undefined
+            ? undefined
+            : getLinkAddress(machine.host.nodeid, network),
+        ),
+      ),
     );
     for (const { machine } of members) writeConfig(machine.host, 'prod', nodes);
     const running = members.filter(({ machine }) => machine.host.pid !== undefined);
@@ -106,7 +127,12 @@ export class Site {
     for (const { machine } of running)
       await machine.exporter?.scrapeUntil(
         ({ body }) =>
-          body.match(/^corosync_membership_member\{/gm)?.length === members.length,
+          body.match(/^corosync_membership_member\{/gm)?.length === members.length &&
+          members.every(({ id, name }) =>
+            body.includes(`node_id="${id}",node="${name}"`),
+          ) &&
+          /^corosync_link_connected.*link="0"/m.test(body) ===
+            (this.networks[0] !== undefined),
         TIMEOUT_MS,
         500,
       );
@@ -129,9 +155,10 @@ export class Site {
     machine.host.reboot();
   }
 
-  async cutPower({ machine, name }: Member): Promise<void> {
+  async cutPower({ machine, name }: Member): Promise<Failure> {
     const { host } = machine;
-    this.failures.push({ name, time: Date.now() });
+    const failure = { machine, name, time: Date.now(), witnesses: new Map() };
+    this.failures.push(failure);
     machine.failures += 1;
     // A Corosync that outlived the exporter would announce its exit.
     host.freeze();
@@ -140,30 +167,33 @@ export class Site {
     await host.kill();
     rmSync(join(host.runDir, 'corosync.pid'), { force: true });
     host.reboot();
+    return failure;
   }
 
   /** Starts what is not running on the members. */
-  async start(): Promise<void> {
+  async start(members = this.members): Promise<void> {
     await Promise.all(
-      this.members.map(async ({ machine }) => {
+      members.map(async ({ machine }) => {
         if (machine.host.pid === undefined) await machine.host.start();
         if (!machine.exporter) await this.startExporter(machine);
       }),
     );
-    await this.waitForRing(this.members);
+    await this.waitForRing(members);
   }
 
   async waitForRing(members: readonly Member[]): Promise<void> {
     const ids = members.map(({ id }) => id).sort();
     for (const { machine } of members)
-      await this.lab.waitForMembership(machine.host.nodeid, ids);
+      await this.lab.waitForMembership(
+        machine.host.nodeid,
+        ids,
+        2 * ids.length > this.members.length,
+      );
   }
 
   /** Waits until each exporter has stored the others' records of the current ring. */
   async waitForHistoryExchange(): Promise<void> {
-    const hasAllRecords = ({ machine }: Member): boolean => {
-      const text = readHistoryFile(this.lab, machine.host.nodeid);
-      const { records } = parseHistoryFile(text, '');
+    await this.#waitForRecords('exchanged their histories', (records) => {
       const current = records.findLast(isRecordedByLocalNode);
       const ofRing = records.filter(
         (record) =>
@@ -172,19 +202,45 @@ export class Site {
           getRingId(record) === getRingId(current),
       );
       return this.members.every(({ id }) => ofRing.some(({ nodeId }) => nodeId === id));
-    };
+    });
+  }
+
+  /** Waits until no exporter has records about a node that was removed. */
+  async waitForClosing(): Promise<void> {
+    const ids = this.members.map(({ id }) => id);
+    await this.#waitForRecords('closed their records', (records) =>
+      records.every(({ members }) => members.every((id) => ids.includes(id))),
+    );
+  }
+
+  async #waitForRecords(
+    goal: string,
+    isReached: (records: readonly MembershipRecord[]) => boolean,
+  ): Promise<void> {
     // Without scrapes, an exporter reads only every 16 s.
     const isDone = async (): Promise<boolean> => {
       for (const { machine } of this.members) await machine.exporter?.scrape();
-      return this.members.every(hasAllRecords);
+      return this.members.every(({ machine }) =>
+        isReached(
+          parseHistoryFile(readHistoryFile(this.lab, machine.host.nodeid), '').records,
+        ),
+      );
     };
     if (!(await pollUntil(isDone, TIMEOUT_MS, 3_000)))
-      throw new Error('The exporters have not exchanged their histories');
+      throw new Error(`The exporters have not ${goal}`);
   }
 }
 
-const formatNode = (id: number, name: string, address: string): string =>
-  `  node {\n    nodeid: ${id}\n    name: ${name}\n    ring0_addr: ${address}\n  }\n`;
+function formatNode(
+  id: number,
+  name: string,
+  addresses: readonly (string | undefined)[],
+): string {
+  const links = addresses.map((address, link) =>
+    address ? `    ring${link}_addr: ${address}\n` : '',
+  );
+  return `  node {\n    nodeid: ${id}\n    name: ${name}\n${links.join('')}  }\n`;
+}
 
 function writeConfig(
   host: CorosyncNode,

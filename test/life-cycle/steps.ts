@@ -1,5 +1,6 @@
 import type { Random } from '../../bench/endurance/random.ts';
 import type { CorosyncNode } from '../lab/corosync-node.ts';
+import type { Release } from '../lab/releases.ts';
 import type { PropertyChecker } from './properties.ts';
 import type { Machine, Member, Site } from './site.ts';
 
@@ -29,6 +30,10 @@ export const steps = {
   rebuild: { sizes: [2, 3, 4], run: rebuild },
   restartExporter: { sizes: [2, 3, 4], run: restartExporter },
   fail: { sizes: [3, 4], run: fail },
+  changeWhileNodeIsDown: { sizes: [3, 4], run: changeWhileNodeIsDown },
+  changeStoppedCluster: { sizes: [3, 4], run: changeStoppedCluster },
+  changeCrashedCluster: { sizes: [3, 4], run: changeCrashedCluster },
+  removeLink0: { sizes: [3, 4], run: removeLink0 },
 } satisfies Record<string, Step>;
 
 export const choose = <T>(random: Random, items: readonly T[]): T =>
@@ -79,6 +84,37 @@ export async function setUp(context: StepContext): Promise<void> {
   await site.start();
 }
 
+/** Sets a cluster up under an earlier release, removes a node, restarts the rest, and upgrades. */
+export async function setUpAndUpgrade(
+  context: StepContext,
+  earlier: Release,
+): Promise<void> {
+  const { site, checker } = context;
+  const { release } = site;
+  site.release = earlier;
+  const members: Member[] = [];
+  // Version 1.0.1 takes stock machines for duplicates.
+  for (const [index, host] of site.freeHosts.slice(0, 4).entries())
+    members.push({
+      machine: await site.install(host, false),
+      id: index + 1,
+      name: `node${index + 1}`,
+    });
+  await site.configure(members);
+  await site.start();
+  await site.waitForHistoryExchange();
+  await remove(context);
+  for (const { machine } of site.members) await site.stopCorosync(machine);
+  await site.start();
+  await site.waitForHistoryExchange();
+  await checker.rememberIncidents();
+  site.release = release;
+  for (const { machine } of site.members) {
+    await machine.exporter?.stop('SIGTERM');
+    await site.startExporter(machine);
+  }
+}
+
 async function add(context: StepContext): Promise<void> {
   const { site, random, report } = context;
   const host = site.retired[0]?.host ?? choose(random, site.freeHosts);
@@ -97,7 +133,7 @@ async function takeDown(context: StepContext): Promise<[Member, readonly Member[
   const others = site.members.filter((each) => each !== member);
   const isDead = random(2) === 0;
   report(`${member.name} (${member.id}) ${isDead ? 'dies' : 'is shut down'}`);
-  if (isDead) await checker.checkFailure(member, () => site.cutPower(member));
+  if (isDead) await checker.checkFailure(member);
   else {
     await site.shutDown(member.machine);
     site.retired = [...site.retired, member.machine];
@@ -125,16 +161,31 @@ async function replace(context: StepContext): Promise<void> {
   await site.start();
 }
 
-async function rename(context: StepContext): Promise<void> {
-  const { site, random, report } = context;
-  const member = choose(random, site.members);
+/** Gives a member whose Corosync is stopped another name in the nodelist. */
+async function configureNewName(context: StepContext, member: Member): Promise<void> {
+  const { site, report } = context;
   const name = chooseName(context);
   report(`${member.name} to ${name}`);
-  await site.stopCorosync(member.machine);
   member.machine.failures = 0;
   await site.configure(
     site.members.map((each) => (each === member ? { ...each, name } : each)),
   );
+}
+
+/** Deletes a member that is off from the nodelist. */
+async function configureWithout(
+  { site, report }: StepContext,
+  member: Member,
+): Promise<void> {
+  report(`without ${member.name}`);
+  await site.configure(site.members.filter((each) => each !== member));
+}
+
+async function rename(context: StepContext): Promise<void> {
+  const { site, random } = context;
+  const member = choose(random, site.members);
+  await site.stopCorosync(member.machine);
+  await configureNewName(context, member);
   await site.start();
 }
 
@@ -167,10 +218,82 @@ async function restartExporter({ site, random, report }: StepContext): Promise<v
   await site.startExporter(machine);
 }
 
-async function fail({ site, random, report, checker }: StepContext): Promise<void> {
-  const member = choose(random, site.members);
-  report(member.name);
-  await checker.checkFailure(member, () => site.cutPower(member));
+/** Cuts the power of a random member, calls `meanwhile` with it, and starts it again. */
+async function failDuring(
+  { site, random, report, checker }: StepContext,
+  meanwhile?: (victim: Member) => Promise<void>,
+): Promise<Member> {
+  const victim = choose(random, site.members);
+  report(`${victim.name} dies`);
+  const failure = await checker.checkFailure(victim);
+  await meanwhile?.(victim);
   await site.start();
-  await checker.checkCrashIsExplained(member);
+  checker.requireFailure(failure, [victim]);
+  return victim;
+}
+
+async function fail(context: StepContext): Promise<void> {
+  await context.checker.checkCrashIsExplained(await failDuring(context));
+}
+
+async function changeWhileNodeIsDown(context: StepContext): Promise<void> {
+  const { site, random, checker } = context;
+  const isRemoval = random(2) === 0;
+  const returned = await failDuring(context, async (victim) => {
+    const listOthers = () => site.members.filter((each) => each !== victim);
+    const member = choose(random, listOthers());
+    await site.shutDown(member.machine);
+    await site.waitForRing(listOthers().filter((each) => each !== member));
+    await (isRemoval ? configureWithout : configureNewName)(context, member);
+    await site.start(listOthers());
+  });
+  // The join of a renamed node closes the records, and the explanation with them.
+  if (isRemoval) await checker.checkCrashIsExplained(returned);
+}
+
+async function changeStoppedCluster(context: StepContext): Promise<void> {
+  const { site, random, report, checker } = context;
+  const member = choose(random, site.members);
+  const change = choose(random, ['remove', 'rename', 'addresses']);
+  const reboots = random(2) === 0;
+  report(`${change}${reboots ? ', with a reboot' : ''}`);
+  const stoppedAt = Date.now();
+  for (const { machine } of site.members)
+    await (reboots ? site.shutDown(machine) : site.stopCorosync(machine));
+  if (change === 'rename') await configureNewName(context, member);
+  else if (change === 'remove') {
+    await site.shutDown(member.machine);
+    await configureWithout(context, member);
+  } else {
+    site.networks = site.networks.toReversed();
+    await site.configure(site.members);
+  }
+  await site.start();
+  if (change !== 'rename') await checker.checkAllStopsAreListed(stoppedAt);
+}
+
+async function changeCrashedCluster(context: StepContext): Promise<void> {
+  const { site, random, checker } = context;
+  const member = choose(random, site.members);
+  const isRemoval = random(3) > 0;
+  const failures = await Promise.all(site.members.map((each) => site.cutPower(each)));
+  await (isRemoval ? configureWithout : configureNewName)(context, member);
+  await site.start();
+  for (const failure of failures) {
+    const victim = site.members.find(({ machine }) => machine === failure.machine);
+    // The join of a renamed node closes the records before the peers have sent theirs.
+    if (victim) checker.requireFailure(failure, isRemoval ? site.members : [victim]);
+  }
+}
+
+/** Removes link 0 and adds it again, as for a new address, while a node is dead. */
+async function removeLink0(context: StepContext): Promise<void> {
+  const { site, checker } = context;
+  const victim = await failDuring(context, async () => {
+    for (const networks of [site.networks.with(0, undefined), site.networks]) {
+      site.networks = networks;
+      await site.configure(site.members);
+    }
+  });
+  await checker.checkCrashIsExplained(victim);
 }
