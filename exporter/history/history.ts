@@ -91,14 +91,16 @@ export class EventHistory {
    * cleanly.
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
-  readonly #deriveCached = memoizeLast((_cacheKey: string) =>
-    deriveMembershipEvents(
-      this.#store.records,
+  readonly #deriveCached = memoizeLast((_cacheKey: string, removals: Removals) => {
+    const { records } = this.#store;
+    const derived = deriveMembershipEvents(
+      records,
       this.resolveNode,
       Date.now(),
       this.#eventLog.peerClocks.offsetsByBootId,
-    ),
-  );
+    );
+    return dropPresumedFailures(derived, removals, records);
+  });
   /** How often the derived events have expired, as part of their cache key. */
   #expiryCount = 0;
   readonly #buildTimelineCached = memoizeLast(
@@ -115,7 +117,7 @@ export class EventHistory {
       removals: Removals,
     ) => {
       const explained = addEvidenceToDepartures(
-        dropPresumedFailures(timeline, removals, this.#store.records),
+        timeline,
         Array.from(this.#derived.firstSeenAtByNodeId, ([id, since]) => ({
           id,
           since,
@@ -238,7 +240,10 @@ export class EventHistory {
     const names = currentRecord?.members.map((id) => this.resolveNode(id).name);
     const offsets = [...this.#eventLog.peerClocks.offsetsByBootId];
     const derive = () =>
-      this.#deriveCached(`${recordsVersion} ${names} ${offsets} ${this.#expiryCount}`);
+      this.#deriveCached(
+        `${recordsVersion} ${names} ${offsets} ${this.#expiryCount}`,
+        this.#closer.removals,
+      );
     if (Date.now() >= derive().validUntil) this.#expiryCount += 1;
     return derive();
   }

@@ -7,10 +7,13 @@ import {
   getDepartedNode,
   isNodeDeparture,
   isNodeFailure,
+  type NodeDepartureEvent,
   type NodeFailureEvent,
 } from '../model/event.ts';
 import { bootId } from './clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from './exchanging/clock-offset.ts';
+import type { DerivedMembershipEvents } from './explaining/derive-events.ts';
+import { createRingHasMemberPredicate } from './explaining/rings.ts';
 import { isRecordedByLocalNode, type MembershipRecord } from './membership-record.ts';
 
 /** The end of a machine's use of a node ID. */
@@ -84,10 +87,10 @@ export const endAbsencesOfRemovedNodes = (
  * has it, or a peer that has closed its records.
  */
 export function dropPresumedFailures(
-  timeline: readonly ClusterEvent[],
+  derived: DerivedMembershipEvents,
   removals: Removals,
   records: readonly MembershipRecord[],
-): readonly ClusterEvent[] {
+): DerivedMembershipEvents {
   const findReturnTime = (stopAt: number): number =>
     records.find(
       (each) => isRecordedByLocalNode(each) && each.quorate && each.startedAt > stopAt,
@@ -98,10 +101,17 @@ export function dropPresumedFailures(
         localStopAt < noticed &&
         time < findReturnTime(localStopAt) + CLOCK_SKEW_TOLERANCE_MS,
     );
-  return timeline.filter(
-    (event) =>
-      !isNodeFailure(event) || !isDuringStop(event) || wasObserved(event, records),
-  );
+  const departures = derived.departures.flatMap((event): NodeDepartureEvent | [] => {
+    if (!isNodeFailure(event) || !isDuringStop(event) || wasObserved(event, records))
+      return event;
+    const { id, node } = event;
+    if (!removals.has(node.id)) return [];
+    // A removed machine has left in any case. Only that tells its events from its successor's.
+    const lastRing = derived.rings.filter(createRingHasMemberPredicate(node.id)).at(-1);
+    const time = Math.min(event.time, lastRing?.lastSeenAt ?? Infinity);
+    return { id, time, kind: 'membership', joined: [], left: [node] };
+  });
+  return { ...derived, departures };
 }
 
 /** Whether a node was seen to leave unannounced, or has itself reported the end of its boot. */

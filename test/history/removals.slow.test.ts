@@ -42,7 +42,7 @@ test.for([
     title: 'a node that is shut down last and then deleted has not failed',
     size: 4,
     script: 'shutDown 1 2 3 4, removeNode 4, boot 1 2 3',
-    incident: '01:00 Corosync stopped on all 3 nodes',
+    incident: '01:00 node4 left, Corosync stopped on node1, node2 and node3',
     failures: {},
   },
   {
@@ -98,5 +98,14 @@ test.for([
     4,
     `crash 4, 02:00, ${before}, listNode 4 node4, reinstall 4, boot 4, ${after}`,
   );
+  expect(await readFailures(cluster, 1)).toEqual({});
+});
+
+test('a node that no peer saw leave passes no earlier failure on to its successor', async () => {
+  const cluster = await play(
+    3,
+    'crash 3, boot 3, settle, shutDown 1 2 3, removeNode 3, boot 1 2, settle',
+  );
+  await cluster.run('listNode 3 node3, reinstall 3, boot 3');
   expect(await readFailures(cluster, 1)).toEqual({});
 });
