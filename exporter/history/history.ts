@@ -258,9 +258,10 @@ export class EventHistory {
     formerIds: readonly number[],
   ): void {
     const isStart = localNodeId !== this.#localNodeId || this.#awaitsNodes;
+    const isRemovalNew = formerIds.some((id) => !this.#closer.removals.has(id));
     this.#closer.noteRemovals(formerIds, isStart);
     for (const id of formerIds) this.#eventLog.peerClocks.forget(id);
-    if (!isStart) this.#closer.closeIfDue(nodes);
+    if (!isStart) this.#closer.closeIfDue(nodes, isRemovalNew);
     this.#nodes = nodes;
     this.#awaitsNodes = false;
     this.setLocalNodeId(localNodeId, isStart ? nodes : []);

@@ -3,7 +3,11 @@ import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
-import { getRingId, type MembershipRecord } from './membership-record.ts';
+import {
+  extendRecordDurationToNow,
+  getRingId,
+  type MembershipRecord,
+} from './membership-record.ts';
 import type { MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { dateRemoval, type Removals } from './removals.ts';
 import {
@@ -95,16 +99,41 @@ export class RecordCloser {
    * Closes the records about removed machines once no more evidence is expected, or if a member
    * of the running ring has been renamed.
    */
-  closeIfDue(nodes: readonly Node[]): void {
+  closeIfDue(nodes: readonly Node[], isRemovalNew: boolean): void {
     const running = this.#store.currentRecord;
     if (this.#removals.size === 0 || !running || running.corosyncStopped) return;
     // The ring without a removed node can be recorded after the nodelist was read.
     if (running.members.some((id) => !nodes.some((node) => node.id === id))) return;
     if (
       running.members.some((id) => this.#removals.has(id)) ||
-      this.#hasAllEvidence(running)
+      this.#hasAllEvidence(running) ||
+      (isRemovalNew && this.#haveOthersStayedTogether(running))
     )
       this.#close(running);
+  }
+
+  /**
+   * Whether all remaining exporters have long been in the same quorate rings, so that no absence
+   * awaits an explanation. Waiting would let a successor force the closing during the next one.
+   */
+  #haveOthersStayedTogether(running: MembershipRecord): boolean {
+    const records = this.#store.records.filter(
+      ({ nodeId }) => !this.#removals.has(nodeId),
+    );
+    const ids = [...new Set(records.map(({ nodeId }) => nodeId))];
+    const earlier = this.#store.localRecords.filter(
+      (each) => each.bootId === bootId && each.position < running.position,
+    );
+    let togetherMs = 0;
+    for (const ring of [extendRecordDurationToNow(running), ...earlier.reverse()]) {
+      if (!ring.quorate || ids.some((id) => !ring.members.includes(id))) return false;
+      togetherMs += ring.durationMs;
+      const hasReported = (id: number): boolean =>
+        records.some((each) => each.nodeId === id && each.position >= ring.position);
+      if (togetherMs >= PEER_WAIT_MS && ids.every(hasReported)) return true;
+      if (ring.startMissed) return false;
+    }
+    return false;
   }
 
   /** Whether all remaining exporters are back, and have had the time to exchange their records. */

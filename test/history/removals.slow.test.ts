@@ -48,7 +48,8 @@ test.for([
   {
     title: 'a stop of the cluster right after a removal does not lack the removed node',
     size: 4,
-    script: 'crash 4, 02:00, removeNode 4, shutDown 1 2 3, boot 1 2 3',
+    script:
+      'crash 4, 02:00, stopExporter 1 upgraded, stopExporter 3 upgraded, removeNode 4, startExporter 1, startExporter 3, poll, shutDown 1 2 3, boot 1 2 3',
     incident: '02:00 The cluster was stopped',
     failures: {},
   },
@@ -108,4 +109,15 @@ test('a node that no peer saw leave passes no earlier failure on to its successo
   );
   await cluster.run('listNode 3 node3, reinstall 3, boot 3');
   expect(await readFailures(cluster, 1)).toEqual({});
+});
+
+test('a stop of the cluster between a removal and the first join of a successor is no loss of quorum', async () => {
+  const cluster = await play(
+    3,
+    'shutDown 3, removeNode 3, shutDown 1 2, listNode 3 fresh, reinstall 3, boot 1 2 3',
+  );
+  for (const id of [1, 2])
+    expect(await cluster.getIncidents(id)).toEqual([
+      '01:00 Corosync stopped on node1, node2 and node3 one after another',
+    ]);
 });
