@@ -411,6 +411,7 @@ export class EventHistory {
     // A current exporter sends its history later than its report.
     if (!history.isPaced) this.#waitForPeersUntil = 0;
     if (message.records?.length) {
+      this.#closer.closeIfSuccessorHasRecords(message.records, this.#nodes);
       this.#membershipLog.merge(message.records);
       this.#closer.limitRecords();
     }

@@ -1,3 +1,4 @@
+import { findOpenAbsence } from '../corosync/problems/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
@@ -117,10 +118,8 @@ export class RecordCloser {
    * awaits an explanation. Waiting would let a successor force the closing during the next one.
    */
   #haveOthersStayedTogether(running: MembershipRecord): boolean {
-    const records = this.#store.records.filter(
-      ({ nodeId }) => !this.#removals.has(nodeId),
-    );
-    const ids = [...new Set(records.map(({ nodeId }) => nodeId))];
+    const { records } = this.#store;
+    const ids = this.#listAwaitedIds();
     const earlier = this.#store.localRecords.filter(
       (each) => each.bootId === bootId && each.position < running.position,
     );
@@ -147,10 +146,30 @@ export class RecordCloser {
     return (
       performance.now() - this.#getChangeTime(recordsVersion) >= PEER_WAIT_MS &&
       running.quorate &&
-      records.every(
-        ({ nodeId }) => presentIds.has(nodeId) || this.#removals.has(nodeId),
-      )
+      this.#listAwaitedIds().every((id) => presentIds.has(id))
     );
+  }
+
+  /** Lists the remaining nodes with an exporter, unless a clean shutdown explains their absence. */
+  #listAwaitedIds(): readonly number[] {
+    const timeline = this.#history.getTimeline();
+    return [...new Set(this.#store.records.map(({ nodeId }) => nodeId))].filter(
+      (id) =>
+        !this.#removals.has(id) && findOpenAbsence(id, timeline)?.kind !== 'shutDown',
+    );
+  }
+
+  /** Closes the records before a peer adds those of a successor that has come and gone unseen. */
+  closeIfSuccessorHasRecords(
+    received: readonly MembershipRecord[],
+    nodes: readonly Node[],
+  ): void {
+    const { records, currentRecord } = this.#store;
+    const isOfSuccessor = (record: MembershipRecord): boolean =>
+      this.#removals.has(record.nodeId) &&
+      nodes.some(({ id }) => id === record.nodeId) &&
+      records.every((known) => known.bootId !== record.bootId);
+    if (received.some(isOfSuccessor)) this.#close(currentRecord);
   }
 
   /** Closes the records if the ID of a removed machine joins with the ring that is recorded next. */

@@ -20,7 +20,7 @@ import { isRecordedByLocalNode, type MembershipRecord } from './membership-recor
 export interface Removal {
   /** When it was found, or an estimate if an earlier process has recorded it. */
   readonly time: number;
-  /** If it happened while the local node was stopped cleanly: when that stop began. */
+  /** If it happened after a clean stop of the local node or its exporter: when that stop began. */
   readonly localStopAt?: number | undefined;
 }
 
@@ -39,7 +39,8 @@ export function dateRemoval(
   const wasStopped =
     isStart &&
     last &&
-    (last.corosyncStopped || (last.exitedForShutdown && last.bootId !== bootId));
+    (last.corosyncStopped ||
+      (last.exitedForShutdown !== undefined && last.bootId !== bootId));
   return {
     time: Date.now(),
     localStopAt: wasStopped ? last.startedAt + last.durationMs : undefined,
@@ -126,6 +127,8 @@ function wasObserved(
   const [last] = records
     .filter((each) => each.bootId === node.boot)
     .sort((a, b) => b.position - a.position);
+  // An exporter that was stopped earlier does not know how the boot has ended.
+  if (last?.exitedForShutdown === false) return hasWitness;
   // A peer sends its current record without a duration, and again once that has ended.
   return hasWitness || (died === true && last !== undefined && last.durationMs > 0);
 }

@@ -121,3 +121,30 @@ test('a stop of the cluster between a removal and the first join of a successor 
       '01:00 Corosync stopped on node1, node2 and node3 one after another',
     ]);
 });
+
+test('a node that stays off after a clean shutdown does not keep the records open', async () => {
+  const cluster = await play(
+    5,
+    'shutDown 4 5, removeNode 5, 02:00, crash 1 2 3, listNode 5 fresh, reinstall 5, boot 1 2 3 5',
+  );
+  expect(await readFailures(cluster, 1)).toEqual({ node1: 1, node2: 1, node3: 1 });
+  await cluster.run('boot 4');
+  expect(await readFailures(cluster, 4)).not.toHaveProperty('node4');
+});
+
+test('a node whose exporter was stopped before its shutdown has not crashed, if it misses a rename', async () => {
+  const cluster = await play(
+    3,
+    'stopExporter 2 upgraded, 1 min, shutDown 2 3, listNode 3 fresh, boot 3, boot 2',
+  );
+  expect(await readFailures(cluster, 2)).toEqual({});
+});
+
+test('a node that was off during a replacement does not take the boot of the successor for a crash', async () => {
+  const cluster = await play(
+    5,
+    'crash 5, 02:00, shutDown 1, removeNode 5, listNode 5 fresh, reinstall 5, boot 5, 03:00, crash 5, 04:00, boot 1',
+  );
+  const incidents = await cluster.getIncidents(1);
+  expect(incidents).toContain('01:00 node5 left unexpectedly');
+});
