@@ -16,6 +16,9 @@ import type { DerivedMembershipEvents } from './explaining/derive-events.ts';
 import { createRingHasMemberPredicate } from './explaining/rings.ts';
 import { isRecordedByLocalNode, type MembershipRecord } from './membership-record.ts';
 
+/** How long after the start of Corosync an exporter can still have the previous nodelist. */
+const NODELIST_DELAY_MS = 30_000;
+
 /** The end of a machine's use of a node ID. */
 export interface Removal {
   /** When it was found, or an estimate if an earlier process has recorded it. */
@@ -62,9 +65,19 @@ function estimateEarlierRemoval(
     .lastIndexOf(true);
   const next = records[index + 1];
   if (!next) return undefined;
-  // Before version 1.0.2, a name could remain in the records until Corosync was restarted.
-  const wasNameStale = next.startMissed && names[index + 1] === undefined;
-  const { startedAt, durationMs } = wasNameStale ? (records[index] ?? next) : next;
+  // Before version 1.0.2, a name could remain in the records until Corosync had been restarted,
+  // and its nodelist had been read.
+  const restartIndex = records
+    .slice(0, index + 2)
+    .findIndex(
+      ({ startMissed, startedAt }, i) =>
+        startMissed &&
+        Math.abs(next.startedAt - startedAt) < NODELIST_DELAY_MS &&
+        records.slice(i).every(({ members }) => !members.includes(id)),
+    );
+  const beforeRestart =
+    names[index + 1] === undefined ? records[restartIndex - 1] : undefined;
+  const { startedAt, durationMs } = beforeRestart ?? next;
   // The node has no part in what ended that ring, which the peers can date a little earlier.
   return startedAt + Math.max(0, durationMs - CLOCK_SKEW_TOLERANCE_MS);
 }

@@ -436,9 +436,9 @@ test('a ring that forms right after a closing does not keep the name of the remo
   expect([...machine.history.recordedNames.keys()]).toEqual([1, 2]);
 });
 
-test.each([false, true])(
-  'a node that was removed under an earlier release is no part of a later stop of the cluster (stale name: %s)',
-  (isNameStale) => {
+test.each(['removal', 'stop', 'second ring'])(
+  'a node that was removed under an earlier release is no part of a later stop of the cluster (its name ends with the %s)',
+  (nameEnd) => {
     const machine = new Machine('abc', 1);
     const shutdown = { shutdownSignal: 'corosync' };
     machine.enter(9, [1, 2, 3]);
@@ -447,17 +447,30 @@ test.each([false, true])(
     // Version 1.0.1 only stopped recording the name.
     const dropName = () =>
       machine.history.confirmNodes(1, machine.nodes.slice(0, 2), []);
-    if (!isNameStale) dropName();
+    if (nameEnd === 'removal') dropName();
     machine.history.recordHeartbeat();
     vi.advanceTimersByTime(86_400_000);
     machine.enter(17, [1], { quorate: false, departures: { 2: shutdown } });
     machine.stopCorosync();
-    dropName();
+    if (nameEnd === 'second ring') machine.history.confirmNodes(1, machine.nodes, []);
+    else dropName();
     machine.enter(21, [1], {
       quorate: false,
       predatesConnection: true,
       followsRestart: true,
     });
+    if (nameEnd === 'second ring') {
+      machine.history.recordMembership({
+        sequence: 25,
+        representative: 1,
+        members: [1, 2],
+        quorate: true,
+        startedAt: Date.now() + 2000,
+        predatesConnection: false,
+      });
+      dropName();
+      machine.history.recordHeartbeat();
+    }
     machine.startExporter();
     machine.configure('ab');
     machine.enter(25, [1, 2]);
