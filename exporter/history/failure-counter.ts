@@ -55,8 +55,10 @@ export class FailureCounter {
   }
 
   /** Forgets the event IDs of closed records, and the counts of the machines that are gone. */
-  forget(formerIds: readonly number[]): void {
-    this.#countedIds.clear();
+  forget(formerIds: readonly number[], openEvents: readonly ClusterEvent[]): void {
+    const openIds = new Set(openEvents.map(getEventId));
+    for (const id of this.#countedIds)
+      if (!openIds.has(id)) this.#countedIds.delete(id);
     for (const id of formerIds) this.#failureCountByNode.delete(id);
   }
 

@@ -258,10 +258,9 @@ export class EventHistory {
     formerIds: readonly number[],
   ): void {
     const isStart = localNodeId !== this.#localNodeId || this.#awaitsNodes;
-    const isRemovalNew = formerIds.some((id) => !this.#closer.removals.has(id));
     this.#closer.noteRemovals(formerIds, isStart);
     for (const id of formerIds) this.#eventLog.peerClocks.forget(id);
-    if (!isStart) this.#closer.closeIfDue(nodes, isRemovalNew);
+    if (!isStart) this.#closer.closeIfDue(nodes);
     this.#nodes = nodes;
     this.#awaitsNodes = false;
     this.setLocalNodeId(localNodeId, isStart ? nodes : []);
@@ -397,8 +396,12 @@ export class EventHistory {
 
   /** Forgets what was kept under the ring numbers of closed records, and under `formerIds`. */
   #forget(formerIds: readonly number[]): void {
-    this.#loggedKeys.clear();
-    this.#failures.forget(formerIds);
+    const openKeys = new Set(
+      this.#listDerivedEvents(this.timeline).map(({ key }) => key),
+    );
+    for (const key of this.#loggedKeys)
+      if (!openKeys.has(key)) this.#loggedKeys.delete(key);
+    this.#failures.forget(formerIds, this.#derived.departures);
     for (const id of formerIds) this.#membershipLog.servicesByNode.delete(id);
   }
 

@@ -1,16 +1,11 @@
-import { findOpenAbsence } from '../corosync/problems/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
-import {
-  extendRecordDurationToNow,
-  getRingId,
-  type MembershipRecord,
-} from './membership-record.ts';
+import { getRingId, type MembershipRecord } from './membership-record.ts';
 import type { MembershipChange, MembershipLog } from './recording/membership-log.ts';
-import { dateRemoval, type Removals } from './removals.ts';
+import { dateRemoval, findFirstRingAfterRemovals, type Removals } from './removals.ts';
 import {
   advanceRingSequenceForQuorumChange,
   getRingSequence,
@@ -35,7 +30,7 @@ export interface ClosableHistory {
   readonly getTimeline: () => readonly ClusterEvent[];
   /** Lists the events that follow from the current records, oldest first. */
   readonly listDerivedEvents: () => readonly ClusterEvent[];
-  /** Called before a closing, as the last chance to log and count those events. */
+  /** Called before the last boot's records are closed, as the last chance to count its crash. */
   readonly onClosing: () => void;
   /** Called after a closing, with the IDs whose machine has gone. */
   readonly onClosed: (formerIds: readonly number[]) => void;
@@ -100,39 +95,16 @@ export class RecordCloser {
    * Closes the records about removed machines once no more evidence is expected, or if a member
    * of the running ring has been renamed.
    */
-  closeIfDue(nodes: readonly Node[], isRemovalNew: boolean): void {
+  closeIfDue(nodes: readonly Node[]): void {
     const running = this.#store.currentRecord;
     if (this.#removals.size === 0 || !running || running.corosyncStopped) return;
     // The ring without a removed node can be recorded after the nodelist was read.
     if (running.members.some((id) => !nodes.some((node) => node.id === id))) return;
     if (
       running.members.some((id) => this.#removals.has(id)) ||
-      this.#hasAllEvidence(running) ||
-      (isRemovalNew && this.#haveOthersStayedTogether(running))
+      this.#hasAllEvidence(running)
     )
-      this.#close(running);
-  }
-
-  /**
-   * Whether all remaining exporters have long been in the same quorate rings, so that no absence
-   * awaits an explanation. Waiting would let a successor force the closing during the next one.
-   */
-  #haveOthersStayedTogether(running: MembershipRecord): boolean {
-    const { records } = this.#store;
-    const ids = this.#listAwaitedIds();
-    const earlier = this.#store.localRecords.filter(
-      (each) => each.bootId === bootId && each.position < running.position,
-    );
-    let togetherMs = 0;
-    for (const ring of [extendRecordDurationToNow(running), ...earlier.reverse()]) {
-      if (!ring.quorate || ids.some((id) => !ring.members.includes(id))) return false;
-      togetherMs += ring.durationMs;
-      const hasReported = (id: number): boolean =>
-        records.some((each) => each.nodeId === id && each.position >= ring.position);
-      if (togetherMs >= PEER_WAIT_MS && ids.every(hasReported)) return true;
-      if (ring.startMissed) return false;
-    }
-    return false;
+      this.#closeUpToRemovals(running);
   }
 
   /** Whether all remaining exporters are back, and have had the time to exchange their records. */
@@ -146,16 +118,9 @@ export class RecordCloser {
     return (
       performance.now() - this.#getChangeTime(recordsVersion) >= PEER_WAIT_MS &&
       running.quorate &&
-      this.#listAwaitedIds().every((id) => presentIds.has(id))
-    );
-  }
-
-  /** Lists the remaining nodes with an exporter, unless a clean shutdown explains their absence. */
-  #listAwaitedIds(): readonly number[] {
-    const timeline = this.#history.getTimeline();
-    return [...new Set(this.#store.records.map(({ nodeId }) => nodeId))].filter(
-      (id) =>
-        !this.#removals.has(id) && findOpenAbsence(id, timeline)?.kind !== 'shutDown',
+      records.every(
+        ({ nodeId }) => presentIds.has(nodeId) || this.#removals.has(nodeId),
+      )
     );
   }
 
@@ -169,7 +134,7 @@ export class RecordCloser {
       this.#removals.has(record.nodeId) &&
       nodes.some(({ id }) => id === record.nodeId) &&
       records.every((known) => known.bootId !== record.bootId);
-    if (received.some(isOfSuccessor)) this.#close(currentRecord);
+    if (received.some(isOfSuccessor)) this.#closeUpToRemovals(currentRecord);
   }
 
   /** Closes the records if the ID of a removed machine joins with the ring that is recorded next. */
@@ -181,8 +146,16 @@ export class RecordCloser {
     const running = predatesConnection ? undefined : this.#store.currentRecord;
     if (!members.some((id) => this.#removals.has(id) && !running?.members.includes(id)))
       return;
-    this.#membershipLog.noteUncleanReboot(startedAt);
-    this.#close(running);
+    const first = findFirstRingAfterRemovals(this.#removals, this.#store.records);
+    if (!first) this.#membershipLog.noteUncleanReboot(startedAt);
+    this.#close(first ?? running);
+  }
+
+  /** What has happened since the removals stays open, because its evidence can still arrive. */
+  #closeUpToRemovals(running: MembershipRecord | undefined): void {
+    this.#close(
+      findFirstRingAfterRemovals(this.#removals, this.#store.records) ?? running,
+    );
   }
 
   /** The local node, as the last record names it. */
@@ -247,19 +220,23 @@ export class RecordCloser {
 
   /**
    * Replaces the records with the events that follow from them, because their node IDs or ring
-   * numbers are about to mean something else. The records of the `running` ring remain.
+   * numbers are about to mean something else. The records from the ring of `first` on remain.
    */
-  #close(running?: MembershipRecord): void {
+  #close(first?: MembershipRecord): void {
     const formerIds = [...this.#removals.keys()];
-    this.#history.onClosing();
+    if (!first || first.bootId === bootId) this.#history.onClosing();
+    const next =
+      first &&
+      this.#store.localRecords.find(({ position }) => position > first.position);
     detachObservedEvents(
       this.#store,
       this.#history.getTimeline(),
       this.#recordedLocalNode,
+      next?.startedAt ?? Infinity,
     );
-    if (!running?.quorate)
+    if (!first?.quorate)
       this.#closedMemberIds = this.#store.records.flatMap(({ members }) => members);
-    this.#storeDerivedEvents(() => this.#membershipLog.close(running, formerIds));
+    this.#storeDerivedEvents(() => this.#membershipLog.close(first, formerIds));
     for (const [id, { time }] of this.#removals)
       endStoredAbsences(this.#store, [id], time);
     this.#removals = new Map();

@@ -59,10 +59,7 @@ function estimateEarlierRemoval(
   localRecords: readonly MembershipRecord[],
 ): number | undefined {
   const records = localRecords.filter(({ memberNames }) => memberNames);
-  const names = records.map(({ memberNames }) => memberNames?.[id]);
-  const index = names
-    .map((name) => name !== undefined && name !== `${id}`)
-    .lastIndexOf(true);
+  const index = records.map((each) => namesNode(each, id)).lastIndexOf(true);
   const next = records[index + 1];
   if (!next) return undefined;
   // Before version 1.0.2, a name could remain in the records until Corosync had been restarted,
@@ -76,10 +73,34 @@ function estimateEarlierRemoval(
         records.slice(i).every(({ members }) => !members.includes(id)),
     );
   const beforeRestart =
-    names[index + 1] === undefined ? records[restartIndex - 1] : undefined;
+    next.memberNames?.[id] === undefined ? records[restartIndex - 1] : undefined;
   const { startedAt, durationMs } = beforeRestart ?? next;
   // The node has no part in what ended that ring, which the peers can date a little earlier.
   return startedAt + Math.max(0, durationMs - CLOCK_SKEW_TOLERANCE_MS);
+}
+
+const namesNode = ({ memberNames }: MembershipRecord, id: number): boolean =>
+  (memberNames?.[id] ?? `${id}`) !== `${id}`;
+
+/** Returns the local record of the first quorate ring in which all removals were known. */
+export function findFirstRingAfterRemovals(
+  removals: Removals,
+  records: readonly MembershipRecord[],
+): MembershipRecord | undefined {
+  const ids = [...removals.keys()];
+  const lastPosition = Math.max(
+    ...records
+      .filter((each) =>
+        ids.some((id) => each.members.includes(id) || namesNode(each, id)),
+      )
+      .map(({ position }) => position),
+  );
+  return records
+    .filter(isRecordedByLocalNode)
+    .find(
+      ({ position, quorate, memberNames }) =>
+        position > lastPosition && quorate && memberNames,
+    );
 }
 
 /** Ends the open absences of removed machines, which never return. */

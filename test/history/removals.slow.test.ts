@@ -122,14 +122,55 @@ test('a stop of the cluster between a removal and the first join of a successor 
     ]);
 });
 
-test('a node that stays off after a clean shutdown does not keep the records open', async () => {
+test.for([
+  ['shutDown 4', {}, undefined],
+  ['crash 4', { node4: 0 }, 1],
+])(
+  'a power failure between a removal and the first join of a successor is listed, after %s',
+  async ([absence, earlier, ownCount]) => {
+    const cluster = await play(
+      5,
+      `${absence}, shutDown 5, removeNode 5, 02:00, crash 1 2 3, listNode 5 fresh, reinstall 5, boot 1 2 3 5`,
+    );
+    expect(await readFailures(cluster, 1)).toEqual({
+      node1: 1,
+      node2: 1,
+      node3: 1,
+      ...earlier,
+    });
+    await cluster.run('boot 4');
+    expect((await readFailures(cluster, 4)).node4).toBe(ownCount);
+  },
+);
+
+test('failures before and after a removal are listed, logged and counted once across the closing', async () => {
   const cluster = await play(
     5,
-    'shutDown 4 5, removeNode 5, 02:00, crash 1 2 3, listNode 5 fresh, reinstall 5, boot 1 2 3 5',
+    `${RESET_AND_REMOVAL}, 02:20, crash 2, boot 2, 02:40, boot 3`,
   );
-  expect(await readFailures(cluster, 1)).toEqual({ node1: 1, node2: 1, node3: 1 });
-  await cluster.run('boot 4');
-  expect(await readFailures(cluster, 4)).not.toHaveProperty('node4');
+  const { log, store } = cluster.machine(1);
+  const read = async () => ({
+    failures: await readFailures(cluster, 1),
+    incidents: await cluster.getIncidents(1),
+    lines: log.filter((line) => /crashed|reset|joined/.test(line)),
+  });
+  const before = await read();
+  expect(before.failures).toEqual({ node2: 1, node3: 1 });
+  expect(store.hasClosedRecords).toBe(false);
+  await cluster.run('5 min');
+  expect(store.hasClosedRecords).toBe(true);
+  expect(await read()).toEqual(before);
+});
+
+test('the peers keep the evidence of a clean shutdown for a node that misses a removal', async () => {
+  const cluster = await play(
+    5,
+    'stopExporter 2, 1 min, shutDown 2 5, removeNode 5, 02:00, boot 2',
+  );
+  expect(await readFailures(cluster, 2)).toEqual({});
+  expect(await cluster.getIncidents(2)).toEqual([
+    '01:01 Corosync stopped on node2 and node5',
+  ]);
 });
 
 test('a node whose exporter was stopped before its shutdown has not crashed, if it misses a rename', async () => {

@@ -279,25 +279,46 @@ export class MembershipLog {
     this.#store.deleteRecords(isPruned);
   }
 
-  /** Deletes all records, except those of the `running` ring, which forgets the `formerIds`. */
-  close(running: MembershipRecord | undefined, formerIds: readonly number[]): void {
+  /** Deletes the records before the ring of `first`, or all. The others forget the `formerIds`. */
+  close(first: MembershipRecord | undefined, formerIds: readonly number[]): void {
+    const { records, localRecords } = this.#store;
     // The key alone can be used again, if the ring numbers have started again.
     const identify = (record: MembershipRecord): string =>
       `${getMembershipRecordKey(record)} ${record.startedAt}`;
     const closed = new Set(
-      this.#store.records
-        .filter((record) => !running || getRingId(record) !== getRingId(running))
-        .map(identify),
+      (first ? listRecordsBefore(first, records) : records).map(identify),
     );
     this.prune((record) => closed.has(identify(record)));
-    if (!running) return;
-    const memberNames = Object.fromEntries(
-      Object.entries(running.memberNames ?? {}).filter(
-        ([id]) => !formerIds.includes(Number(id)),
-      ),
-    );
-    this.#store.putRecord({ ...running, journalBootId, memberNames });
+    const startOfBoot = localRecords.find((each) => each.bootId === first?.bootId);
+    for (const record of this.#store.localRecords) {
+      const names = Object.entries(record.memberNames ?? {});
+      this.#store.putRecord({
+        ...record,
+        ...(record.position === first?.position && {
+          journalBootId: startOfBoot?.journalBootId,
+        }),
+        memberNames:
+          record.memberNames &&
+          Object.fromEntries(names.filter(([id]) => !formerIds.includes(Number(id)))),
+      });
+    }
   }
+}
+
+/** Lists the records before a ring, and those of the nodes that it lacked, up to their return. */
+function listRecordsBefore(
+  first: MembershipRecord,
+  records: readonly MembershipRecord[],
+): readonly MembershipRecord[] {
+  const laterRings = records.filter(
+    ({ position, quorate, nodeId }) =>
+      position > first.position && quorate && first.members.includes(nodeId),
+  );
+  const rings = [first, ...laterRings];
+  return records.filter(
+    ({ nodeId, position }) =>
+      !rings.some((ring) => ring.position <= position && ring.members.includes(nodeId)),
+  );
 }
 
 const measureBytes = (record: MembershipRecord): number =>

@@ -11,17 +11,19 @@ import {
 import type { Node } from '../../model/node.ts';
 import type { HistoryStore } from './store.ts';
 
-/** Makes the stored events independent of the rings, and of the local node's ID and name. */
+/** Makes the events up to a time independent of the rings, and of the local node's ID and name. */
 export function detachObservedEvents(
   store: HistoryStore,
   timeline: readonly ClusterEvent[],
   observer: Node | undefined,
+  until: number,
 ): void {
   const times = new Map(timeline.map((event) => [getEventId(event), event.time]));
   store.replaceEvents((event) => {
     const id = getEventId(event);
-    if (event.seen)
-      return { ...event, id, time: times.get(id) ?? event.time, seen: undefined };
+    const time = times.get(id) ?? event.time;
+    if (time > until) return event;
+    if (event.seen) return { ...event, id, time, seen: undefined };
     return observer && (event.kind === 'links' || event.kind === 'pause')
       ? { id, from: { ...observer, time: event.time }, ...event }
       : event;
