@@ -1,3 +1,4 @@
+import type { PeerExportersState } from '../../model/peers.ts';
 import type { PacemakerState } from './state.ts';
 
 /** The process IDs of Pacemaker's running controllers, by node ID. */
@@ -8,10 +9,21 @@ export class ControllerTracker {
   #running: ControllerPids = {};
   /** By node ID, the controller that has reported the node's results. */
   readonly #reporting = new Map<number, number>();
+  readonly #bootIds = new Map<number, string>();
 
-  /** Takes the controllers that run now. */
-  observeProcesses(pids: ControllerPids = {}): void {
+  /** Takes the controllers that run now, and the reports of the nodes' exporters. */
+  observeProcesses(
+    pids: ControllerPids,
+    reports: PeerExportersState['peerReports'],
+  ): void {
     this.#running = pids;
+    for (const [key, { boot }] of Object.entries(reports)) {
+      if (boot === undefined) continue;
+      const id = Number(key);
+      // A controller can get the same process ID in the next boot.
+      if (boot !== (this.#bootIds.get(id) ?? boot)) this.#reporting.delete(id);
+      this.#bootIds.set(id, boot);
+    }
   }
 
   /** Takes a status. A node that is away, or shows outdated results, keeps its earlier controller. */

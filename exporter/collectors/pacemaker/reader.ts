@@ -140,7 +140,10 @@ export class PacemakerStatusReader
   ): PacemakerState | 'silent' {
     if (!isStatusCurrent(status, corosync)) return 'silent';
     const { localId } = corosync;
-    this.#controllers.observeProcesses(findControllerGroup(corosync.groups)?.pids);
+    this.#controllers.observeProcesses(
+      findControllerGroup(corosync.groups)?.pids ?? {},
+      corosync.peerReports,
+    );
     const state = this.#parse(
       status.text,
       configuration,

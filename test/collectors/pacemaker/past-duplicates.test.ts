@@ -179,22 +179,28 @@ test.each<[string, string[], string[], boolean]>([
 test.each([
   ['has kept running', { 1: 700 }, { 1: 700 }, 1],
   ['is a new process', { 1: 700 }, { 1: 650 }, 0],
+  ['has the same process ID in a new boot', { 1: 700 }, { 1: 700 }, 0, 'second'],
   ['was not seen before', {}, { 1: 700 }, 0],
   ['is unknown', {}, {}, 0],
 ])(
   'a quick start overwrites the old results of a node whose controller %s',
-  async (_, before, after, count) => {
+  async (_, before, after, count, nextBoot = 'first') => {
     let xml = '';
+    let boot = 'first';
     const reader = new PacemakerStatusReader(createHelperOutput(() => xml));
     const read = (node1: string[], node2: string[], pids: Record<number, number>) => {
       xml = formatHistory(node1, node2);
       return reader.report(
-        buildCluster({ groups: [{ name: 'crmd', members: {}, pids }] }),
+        buildCluster({
+          groups: [{ name: 'crmd', members: {}, pids }],
+          peerReports: { 1: { quorate: true, boot } },
+        }),
       );
     };
     await read(OLD, [], {});
     await read(OLD, [], before);
     await read([], TAKEOVER, {});
+    boot = nextBoot;
     await read(OLD, TAKEOVER, after);
     const { events } = await read(['start 24 40'], ['stop 32 40'], after);
     expect(events?.filter(({ kind }) => kind === 'duplicate')).toHaveLength(count);
