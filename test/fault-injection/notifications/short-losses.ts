@@ -99,6 +99,7 @@ const createOtherEvent = (
 /** Losses of quorum that fall between two scrapes, and events that also raise their counter. */
 export const shortLossScenarios: readonly NotificationScenario[] = [
   createShortLoss('three nodes', {}),
+  createShortLoss('three exporters of 1.0.2', { releases: ALL.map(() => '1.0.2') }),
   createShortLoss('two nodes with metrics-only', {
     nodes: 2,
     prepare: switchToMetricsOnly,
