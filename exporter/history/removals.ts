@@ -14,7 +14,11 @@ import { bootId } from './clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from './exchanging/clock-offset.ts';
 import type { DerivedMembershipEvents } from './explaining/derive-events.ts';
 import { createRingHasMemberPredicate } from './explaining/rings.ts';
-import { isRecordedByLocalNode, type MembershipRecord } from './membership-record.ts';
+import {
+  getRingId,
+  isRecordedByLocalNode,
+  type MembershipRecord,
+} from './membership-record.ts';
 
 /** How long after the start of Corosync an exporter can still have the previous nodelist. */
 const NODELIST_DELAY_MS = 30_000;
@@ -23,8 +27,15 @@ const NODELIST_DELAY_MS = 30_000;
 export interface Removal {
   /** When it was found, or an estimate if an earlier process has recorded it. */
   readonly time: number;
-  /** If it happened after a clean stop of the local node or its exporter: when that stop began. */
-  readonly localStopAt?: number | undefined;
+  /** The absence of the local node or its exporter during which it happened, if any. */
+  readonly missedDuring?: LocalAbsence | undefined;
+}
+
+interface LocalAbsence {
+  readonly since: number;
+  readonly wasCleanStop: boolean;
+  /** The last ring with other nodes before it. */
+  readonly lastRingId: string | undefined;
 }
 
 /** The removals whose records are still open, by node ID. */
@@ -37,17 +48,47 @@ export function dateRemoval(
   isStart: boolean,
 ): Removal {
   const time = estimateEarlierRemoval(id, localRecords);
-  if (time !== undefined) return { time };
-  const last = localRecords.at(-1);
-  const wasStopped =
-    isStart &&
-    last &&
-    (last.corosyncStopped ||
-      (last.exitedForShutdown !== undefined && last.bootId !== bootId));
+  if (time !== undefined)
+    return { time, missedDuring: findEarlierAbsence(id, localRecords) };
   return {
     time: Date.now(),
-    localStopAt: wasStopped ? last.startedAt + last.durationMs : undefined,
+    missedDuring: isStart ? describeAbsence(localRecords, bootId) : undefined,
   };
+}
+
+/** Describes the absence that has followed these local records. */
+function describeAbsence(
+  before: readonly MembershipRecord[],
+  nextBootId: string,
+): LocalAbsence | undefined {
+  const last = before.at(-1);
+  if (!last) return undefined;
+  const lastRing = before.filter(({ members }) => members.length > 1).at(-1);
+  return {
+    since: last.startedAt + last.durationMs,
+    wasCleanStop:
+      last.corosyncStopped ||
+      (last.exitedForShutdown !== undefined && last.bootId !== nextBootId),
+    lastRingId: lastRing && getRingId(lastRing),
+  };
+}
+
+/** Returns the absence after which an earlier process has found a removal. */
+function findEarlierAbsence(
+  id: number,
+  localRecords: readonly MembershipRecord[],
+): LocalAbsence | undefined {
+  const namedIndex = localRecords.map((each) => namesNode(each, id)).lastIndexOf(true);
+  const foundIndex = localRecords.findIndex(
+    ({ memberNames }, i) => i > namedIndex && memberNames?.[id] === `${id}`,
+  );
+  const start = localRecords
+    .slice(namedIndex + 1, foundIndex + 1)
+    .find(({ startMissed }) => startMissed);
+  return (
+    start &&
+    describeAbsence(localRecords.slice(0, localRecords.indexOf(start)), start.bootId)
+  );
 }
 
 /**
@@ -117,7 +158,7 @@ export const endAbsencesOfRemovedNodes = (
   });
 
 /**
- * Drops the failures that no node has observed, from a clean stop of the local node in which it
+ * Drops the failures that no node has observed, from an absence of the local node in which it
  * missed a removal. The evidence of a clean shutdown may never arrive then: the removed machine
  * has it, or a peer that has closed its records.
  */
@@ -130,14 +171,25 @@ export function dropPresumedFailures(
     records.find(
       (each) => isRecordedByLocalNode(each) && each.quorate && each.startedAt > stopAt,
     )?.startedAt ?? Infinity;
-  const isDuringStop = ({ time, noticed = time }: NodeFailureEvent): boolean =>
-    [...removals.values()].some(
-      ({ localStopAt = Infinity }) =>
-        localStopAt < noticed &&
-        time < findReturnTime(localStopAt) + CLOCK_SKEW_TOLERANCE_MS,
-    );
+  const peerRecords = records.filter(
+    (each) => !isRecordedByLocalNode(each) && !removals.has(each.nodeId),
+  );
+  const localNodeId = records.find(isRecordedByLocalNode)?.nodeId;
+  const isEndUnreported = (ringId: string | undefined): boolean => {
+    const ofRing = peerRecords.filter((each) => getRingId(each) === ringId);
+    return ofRing.length > 0 && !ofRing.some(hasEnded);
+  };
+  const lacksEvidence = ({ node, time, noticed = time }: NodeFailureEvent): boolean =>
+    [...removals.values()]
+      .flatMap(({ missedDuring }) => missedDuring ?? [])
+      .some(
+        ({ since, wasCleanStop, lastRingId }) =>
+          since < noticed &&
+          time < findReturnTime(since) + CLOCK_SKEW_TOLERANCE_MS &&
+          (wasCleanStop || (node.id !== localNodeId && isEndUnreported(lastRingId))),
+      );
   const departures = derived.departures.flatMap((event): NodeDepartureEvent | [] => {
-    if (!isNodeFailure(event) || !isDuringStop(event) || wasObserved(event, records))
+    if (!isNodeFailure(event) || !lacksEvidence(event) || wasObserved(event, records))
       return event;
     const { id, node } = event;
     if (!removals.has(node.id)) return [];
@@ -163,6 +215,8 @@ function wasObserved(
     .sort((a, b) => b.position - a.position);
   // An exporter that was stopped earlier does not know how the boot has ended.
   if (last?.exitedForShutdown === false) return hasWitness;
-  // A peer sends its current record without a duration, and again once that has ended.
-  return hasWitness || (died === true && last !== undefined && last.durationMs > 0);
+  return hasWitness || (died === true && last !== undefined && hasEnded(last));
 }
+
+/** A peer sends its current record without a duration, and again once that has ended. */
+const hasEnded = ({ durationMs }: MembershipRecord): boolean => durationMs > 0;

@@ -189,3 +189,23 @@ test('a node that was off during a replacement does not take the boot of the suc
   const incidents = await cluster.getIncidents(1);
   expect(incidents).toContain('01:00 node5 left unexpectedly');
 });
+
+test('a crashed node takes no reboot for a crash if its peers have closed their records', async () => {
+  const cluster = await play(
+    5,
+    'crash 3, 01:10, shutDown 1, boot 1, shutDown 5, listNode 5 fresh, boot 5, shutDown 5, 01:20, boot 3',
+  );
+  expect(await readFailures(cluster, 3)).toEqual({ node3: 1 });
+  expect((await cluster.getIncidents(3)).join()).not.toMatch(/node1|unexpectedly/);
+});
+
+test('a restart of the exporter does not turn the stop of a deleted node into a failure', async () => {
+  const cluster = await play(
+    5,
+    'shutDown 4, 02:00, shutDown 1 2 3 5, removeNode 5, boot 1 2 3',
+  );
+  const before = await cluster.getIncidents(1);
+  expect(before.join()).not.toContain('unexpectedly');
+  await cluster.run('03:00, upgradeExporter 1');
+  expect(await cluster.getIncidents(1)).toEqual(before);
+});
