@@ -1,4 +1,4 @@
-import type { PeerExportersState } from '../../model/peers.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
 import type { PacemakerState } from './state.ts';
 
 /** The process IDs of Pacemaker's running controllers, by node ID. */
@@ -10,14 +10,13 @@ export class ControllerTracker {
   /** By node ID, the controller that has reported the node's results. */
   readonly #reporting = new Map<number, number>();
   readonly #bootIds = new Map<number, string>();
+  #canBothSidesHaveQuorum = false;
 
-  /** Takes the controllers that run now, and the reports of the nodes' exporters. */
-  observeProcesses(
-    pids: ControllerPids,
-    reports: PeerExportersState['peerReports'],
-  ): void {
+  /** Takes the controllers that run now, and the snapshot that has listed them. */
+  observeProcesses(pids: ControllerPids, { votes, peerReports }: CorosyncState): void {
     this.#running = pids;
-    for (const [key, { boot }] of Object.entries(reports)) {
+    if (votes) this.#canBothSidesHaveQuorum = 2 * votes.quorum <= votes.highestExpected;
+    for (const [key, { boot }] of Object.entries(peerReports)) {
       if (boot === undefined) continue;
       const id = Number(key);
       // A controller can get the same process ID in the next boot.
@@ -37,8 +36,14 @@ export class ControllerTracker {
     }
   }
 
-  /** Lists the names of the nodes that still run the controller which has reported their results. */
-  listUninterruptedNodes({ nodes }: PacemakerState): string[] {
+  /**
+   * Lists the names of the nodes that still run the controller which has reported their results,
+   * unless a node that is cut off stops its resources.
+   */
+  listUninterruptedNodes({ nodes, noQuorumPolicy }: PacemakerState): string[] {
+    const runsWithoutQuorum =
+      noQuorumPolicy === 'ignore' || noQuorumPolicy === 'freeze';
+    if (!runsWithoutQuorum && !this.#canBothSidesHaveQuorum) return [];
     return nodes
       .filter(
         ({ id = 0 }) =>

@@ -142,7 +142,7 @@ export class PacemakerStatusReader
     const { localId } = corosync;
     this.#controllers.observeProcesses(
       findControllerGroup(corosync.groups)?.pids ?? {},
-      corosync.peerReports,
+      corosync,
     );
     const state = this.#parse(
       status.text,

@@ -16,7 +16,7 @@ import type { PacemakerState, VanishedInstance } from './state.ts';
 /**
  * Returns the Pacemaker status with the events added that crm_mon does not list. These are
  * resources active on too many nodes, which Pacemaker never records, and failures that have
- * expired since the previous status. `uninterruptedNodes` are known not to have booted.
+ * expired since the previous status. `uninterruptedNodes` have kept their resources.
  */
 export const addEventsMissingFromCrmMon = (
   state: PacemakerState,

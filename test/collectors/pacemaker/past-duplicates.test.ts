@@ -179,19 +179,48 @@ test.each<[string, string[], string[], boolean]>([
 test.each([
   ['has kept running', { 1: 700 }, { 1: 700 }, 1],
   ['is a new process', { 1: 700 }, { 1: 650 }, 0],
-  ['has the same process ID in a new boot', { 1: 700 }, { 1: 700 }, 0, 'second'],
+  [
+    'has the same process ID in a new boot',
+    { 1: 700 },
+    { 1: 700 },
+    0,
+    { nextBoot: 'second' },
+  ],
+  [
+    'has stopped its resources without quorum',
+    { 1: 700 },
+    { 1: 700 },
+    0,
+    { needed: 2 },
+  ],
+  [
+    'has frozen its resources without quorum',
+    { 1: 700 },
+    { 1: 700 },
+    1,
+    { needed: 2, policy: 'freeze' },
+  ],
   ['was not seen before', {}, { 1: 700 }, 0],
   ['is unknown', {}, {}, 0],
 ])(
   'a quick start overwrites the old results of a node whose controller %s',
-  async (_, before, after, count, nextBoot = 'first') => {
+  async (_, before, after, count, {
+    nextBoot = 'first',
+    needed = 1,
+    policy = 'stop',
+  } = {}) => {
     let xml = '';
     let boot = 'first';
     const reader = new PacemakerStatusReader(createHelperOutput(() => xml));
     const read = (node1: string[], node2: string[], pids: Record<number, number>) => {
-      xml = formatHistory(node1, node2);
+      xml = formatHistory(node1, node2).replace(
+        '<nodes>',
+        `<summary><cluster_options no-quorum-policy="${policy}"/></summary>$&`,
+      );
       return reader.report(
         buildCluster({
+          nodes: 2,
+          needed,
           groups: [{ name: 'crmd', members: {}, pids }],
           peerReports: { 1: { quorate: true, boot } },
         }),
