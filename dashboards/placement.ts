@@ -92,10 +92,16 @@ const conditions = selectInCluster(
 const reportedServices = `(${readStep('max', running)} or ${readStep('max', conditions)} == 1) and ${mostTrustedNodeInStep}
 or ${readStep('max', guestRunning)}`;
 
+const managerShare = `max by (instance) (${['pacemaker_up', 'proxmox_ha_up'].map((name) => readStep('avg', selectInCluster(name))).join(' or ')})`;
+
 /** No node reports its services during an outage of all. One that is shorter than a step must not vanish. */
 const missingData = joinStates(
   setLabel('state', NO_DATA, `absent(${reportedServices})`),
-  setLabel('state', 'incomplete data', `max(${respondingShare}) > 0 < 1`),
+  setLabel(
+    'state',
+    'incomplete data',
+    `(max(${respondingShare} * on (instance) ${managerShare}) or max(${respondingShare})) > 0 < 1`,
+  ),
 );
 
 /** One series for each resource or guest, with its worst state in a step as the label `state`. */

@@ -53,17 +53,19 @@ export const selectRisen = (counter: string): string =>
 export const selectRisenInRange = (counter: string): string =>
   `(rate(${counter}${EARLIER_STEPS}) > 0 or rate(${counter}${LAST_STEP}) > 0)`;
 
+const readGrowthUntilReset = (counter: string): string =>
+  `${aggregateStep('max', counter)} - ${readBeforeStep(counter)} > 0`;
+const readGrowthSinceReset = (counter: string): string =>
+  `${aggregateStep('last', counter)} - ${aggregateStep('min', counter)} > 0`;
+
 /** Returns by how much a counter has grown in a step, if it has: until a reset, or else since then. */
 export const readGrowth = (counter: string): string =>
-  `(${[
-    `${aggregateStep('max', counter)} - ${readBeforeStep(counter)} > 0`,
-    `${aggregateStep('last', counter)} - ${aggregateStep('min', counter)} > 0`,
-  ].join('\nor ')})`;
+  `(${readGrowthUntilReset(counter)}\nor ${readGrowthSinceReset(counter)})`;
 
-/** Returns the number of events in a step. With a reset, it can be too low, but at least 1 if there was any. */
+/** Returns the number of events in a step. With a reset, it is the larger part, and at least 1 if there was any. */
 export const countEvents = (counter: string): string =>
   `(${[
-    readGrowth(counter),
+    `max without (reset) (${readGrowthUntilReset(counter)} or label_replace(${readGrowthSinceReset(counter)}, "reset", "true", "", ""))`,
     `group without () ${selectRisen(counter)}`,
     `0 * ${readStep('max', counter)}`,
   ].join('\nor ')})`;

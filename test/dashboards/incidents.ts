@@ -40,6 +40,10 @@ const count = (series: string, fromSeconds = 0): Change => ({
 });
 const reset = (series: string, value: number | undefined): Change =>
   set(series, value, Number.POSITIVE_INFINITY);
+export const stopManagers = (toSeconds: number): Change[] => [
+  omit(' (pacemaker|proxmox_ha)_', toSeconds),
+  set(' (pacemaker|proxmox_ha)_up', 0, toSeconds),
+];
 export const failScrapes = (node: string, toSeconds: number): Change[] => [
   omit(`^${node} (?!ALERTS)`, toSeconds),
   set(`^${node} up`, 0, toSeconds),
@@ -176,6 +180,17 @@ export const INCIDENTS: readonly Incident[] = [
     seconds: 200,
     changes: [...RESTART_OF_EXPORTERS, count('^node2 .*quorum_transitions', 200)],
     shows: ['Node history / node2: no quorum', LOST_QUORUM],
+  },
+  {
+    name: 'a burst of retransmits after a reset of their counter',
+    seconds: 240,
+    changes: [
+      set('^node1 .*retransmits', 902, 120),
+      set('^node1 .*retransmits', 0, 240, 120),
+      set('^node1 .*retransmits', 800, Number.POSITIVE_INFINITY, 240),
+    ],
+    shows: ['Network trouble / node1: retransmits: 800'],
+    mayShow: [/node1: retransmits: 2$/],
   },
   {
     name: 'short faults of the network and the daemons',

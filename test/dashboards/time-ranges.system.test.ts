@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { type ClusterModel, delayChanges, modelScrapes } from './cluster-model.ts';
 import { loadGrafana, parsePanels, queryPanel, readDashboard } from './grafana.ts';
-import { failScrapes, INCIDENTS, type Incident, SERVICES } from './incidents.ts';
+import {
+  failScrapes,
+  INCIDENTS,
+  type Incident,
+  SERVICES,
+  stopManagers,
+} from './incidents.ts';
 import { type QueryServer, withQueryServer } from './query-server.ts';
 
 const grafana = loadGrafana('@grafana/data');
@@ -159,21 +165,28 @@ test.each(panels)(
   },
 );
 
-test('the placement is incomplete in a step that contains an outage of all nodes', () =>
-  withQueryServer(async (server) => {
-    const changes = delayChanges(failScrapes('node.', 300), 600);
-    const model: ClusterModel = {
-      cluster: 'lab',
-      nodes: 3,
-      manager: 'pacemaker',
-      services: SERVICES,
-      scrapeSeconds: 60,
-      changes,
-    };
-    await server.write(modelScrapes(model, FIRST_SCRAPE_SECONDS, NOW_SECONDS));
-    expect(await listMarks(server, 'lab', 7 * DAY_SECONDS)).toContainEqual({
-      text: 'Placement / all: incomplete data',
-      fromSeconds: 0,
-      toSeconds: 3600,
-    });
-  }));
+test.each([
+  ['all nodes', 'pacemaker', failScrapes('node.', 300)],
+  ['Pacemaker on all nodes', 'pacemaker', stopManagers(300)],
+  ['/etc/pve on all nodes', 'proxmox', stopManagers(300)],
+] as const)(
+  'the placement is incomplete in a step that contains an outage of %s',
+  (_, manager, outage) =>
+    withQueryServer(async (server) => {
+      const changes = delayChanges(outage, 600);
+      const model: ClusterModel = {
+        cluster: 'lab',
+        nodes: 3,
+        manager,
+        services: SERVICES,
+        scrapeSeconds: 60,
+        changes,
+      };
+      await server.write(modelScrapes(model, FIRST_SCRAPE_SECONDS, NOW_SECONDS));
+      expect(await listMarks(server, 'lab', 7 * DAY_SECONDS)).toContainEqual({
+        text: 'Placement / all: incomplete data',
+        fromSeconds: 0,
+        toSeconds: 3600,
+      });
+    }),
+);
