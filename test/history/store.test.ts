@@ -354,6 +354,14 @@ test.each([true, false])(
   },
 );
 
+test('a ring that is recorded while the exporter exits also shows that exit', async () => {
+  const store = new HistoryStore();
+  store.putRecord(ownRecord(8));
+  await store.recordExit(Promise.resolve(false));
+  store.putRecord(ownRecord(12));
+  expect(store.currentRecord).toMatchObject({ position: 12, exitedForShutdown: true });
+});
+
 test('a record that was made before the file could be read continues the stored one', async () => {
   vi.spyOn(log, 'warn').mockReturnValue();
   const earlier = new HistoryStore();

@@ -49,6 +49,8 @@ export class HistoryStore {
   #readError: string | undefined;
   #hasDiskResponded = false;
   #currentRecordKey = '';
+  /** Set once the exporter is exiting. A ring can still form then, as when all nodes shut down. */
+  #exit: Pick<MembershipRecord, 'exitedForShutdown'> | undefined;
   #eventsVersion = 0;
   #recordsVersion = 0;
   readonly #collectRecordedIds = memoizeLast(
@@ -226,7 +228,8 @@ export class HistoryStore {
 
   /** Stores a membership record, replacing any earlier version of it. */
   putRecord(record: MembershipRecord): void {
-    this.putHeartbeat(record);
+    const exit = record.bootId === bootId && this.#exit;
+    this.putHeartbeat(exit ? { ...record, ...exit } : record);
     this.#recordsVersion += 1;
   }
 
@@ -282,13 +285,10 @@ export class HistoryStore {
   async recordExit(
     nodeKeepsRunning: Promise<boolean> = isSystemRunningPerSystemd(),
   ): Promise<void> {
-    const mayBeShuttingDown = !(await nodeKeepsRunning);
+    this.#exit = { exitedForShutdown: !(await nodeKeepsRunning) };
     const record = this.currentRecord;
     if (record && !record.corosyncStopped)
-      this.putRecord({
-        ...extendRecordDurationToNow(record),
-        exitedForShutdown: mayBeShuttingDown,
-      });
+      this.putRecord(extendRecordDurationToNow(record));
     await this.pendingWrite;
   }
 
