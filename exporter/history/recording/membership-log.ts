@@ -295,7 +295,8 @@ export class MembershipLog {
       this.#store.putRecord({
         ...record,
         ...(record.position === first?.position && {
-          journalBootId: startOfBoot?.journalBootId,
+          journalBootId:
+            record.bootId === bootId ? journalBootId : startOfBoot?.journalBootId,
         }),
         memberNames:
           record.memberNames &&
