@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FormerNodeDetector } from '../../exporter/corosync/former-nodes.ts';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
+import { journalBootId } from '../../exporter/history/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
@@ -380,6 +381,15 @@ test('a closing keeps the running ring, and counts a failure that has just happe
     { position: 21, nodeId: 1, journalBootId: expect.any(String) },
     { position: 21, nodeId: 3 },
   ]);
+});
+
+test("a closing keeps the journal's boot ID if the first record of the boot has been pruned", () => {
+  const machine = createUsedMachine();
+  const [first] = machine.store.localRecords;
+  machine.enter(21, [1, 3], { departures: { 2: {} } });
+  machine.store.deleteRecords(({ position }) => position === first.position);
+  machine.configure('abx');
+  expect(machine.store.localRecords).toMatchObject([{ position: 21, journalBootId }]);
 });
 
 test('a ring that an exporter is in again after a closing keeps the records of its peers', () => {
