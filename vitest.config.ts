@@ -9,6 +9,16 @@ const withoutRoot = {
   env: { TZ: 'Asia/Kathmandu' },
 };
 
+const withRoot = {
+  // Tests wait for conditions. These limits only end what never happens. After
+  // a prediction of Pacemaker has failed, the next one can take six minutes.
+  testTimeout: 600_000,
+  hookTimeout: 600_000,
+  expect: { poll: { timeout: 400_000 } },
+};
+
+const LARGE_CLUSTER_TEST = 'test/collectors/pacemaker/large-cluster.system.test.ts';
+
 export default defineConfig({
   test: {
     // In a project, this setting would override --maxWorkers.
@@ -34,14 +44,20 @@ export default defineConfig({
         // Root on Debian: real clusters, promtool, Chromium. They mostly wait, so two
         // cores can run three files at once.
         test: {
+          ...withRoot,
           name: 'system',
           include: ['test/**/*.system.test.ts'],
-          // Tests wait for conditions. These limits only end what never happens. After
-          // a prediction of Pacemaker has failed, the next one can take six minutes.
-          testTimeout: 600_000,
-          hookTimeout: 600_000,
-          expect: { poll: { timeout: 400_000 } },
+          exclude: [LARGE_CLUSTER_TEST],
           sequence: { groupOrder: 1 },
+        },
+      },
+      {
+        // Times simulations that keep two cores busy, so no other file may run beside it.
+        test: {
+          ...withRoot,
+          name: 'system-alone',
+          include: [LARGE_CLUSTER_TEST],
+          sequence: { groupOrder: 2 },
         },
       },
     ],

@@ -75,7 +75,7 @@ test('a request proves the reboot of a cluster with 300 resources within a minut
   await expect.poll(ask, { interval: 5_000 }).not.toContain('"harmful"');
 
   const answer: RebootAnswer = JSON.parse(result.stdout);
-  expect(answer).toMatchObject({ yes: true, verdict: 'safe' });
+  expect(answer, answer.reason).toMatchObject({ yes: true, verdict: 'safe' });
   // Which of the simulations is running at each question depends on the timing.
   expect(result.stderr).toContain('Pacemaker is simulating');
   expect(seconds).toBeLessThan(60);
