@@ -48,8 +48,14 @@ export async function waitForResources(lab: Lab): Promise<void> {
   const areRunning = async (): Promise<boolean> =>
     (await countInstances('nginx')) === 1 &&
     (await countInstances('everywhere')) === lab.nodes.length;
-  if (!(await pollUntil(areRunning, 300_000, 1_000)))
-    throw new Error('Pacemaker did not start the resources');
+  if (await pollUntil(areRunning, 300_000, 1_000)) return;
+  const { stdout, stderr } = await lab.exec(1, 'sh', [
+    '-c',
+    `crm_mon --one-shot --inactive
+    grep -E '(error|crit):' "$0"/*/pacemaker/log/pacemaker.log --max-count=10`,
+    lab.directory,
+  ]);
+  throw new Error(`Pacemaker did not start the resources:\n${stdout}${stderr}`);
 }
 
 /**
