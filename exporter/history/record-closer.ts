@@ -1,6 +1,7 @@
 import { getEventId } from '../formats/event-id.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
+import { type LogFields, log } from '../util/log.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
 import { getRingId, type MembershipRecord } from './membership-record.ts';
@@ -88,7 +89,7 @@ export class RecordCloser {
     const name = this.#recordedLocalNode?.name;
     if (nodes.some((node) => node.id === localNodeId && node.name === name))
       this.#membershipLog.noteUncleanReboot(startedAt);
-    this.#close();
+    this.#close('this node has a new ID, or none of its former peers');
   }
 
   /**
@@ -100,11 +101,13 @@ export class RecordCloser {
     if (this.#removals.size === 0 || !running || running.corosyncStopped) return;
     // The ring without a removed node can be recorded after the nodelist was read.
     if (running.members.some((id) => !nodes.some((node) => node.id === id))) return;
-    if (
-      running.members.some((id) => this.#removals.has(id)) ||
-      this.#hasAllEvidence(running)
-    )
-      this.#closeUpToRemovals(running);
+    if (running.members.some((id) => this.#removals.has(id)))
+      this.#closeUpToRemovals('the ID of a member has a new name or address', running);
+    else if (this.#hasAllEvidence(running))
+      this.#closeUpToRemovals(
+        'a node was removed or replaced, and no more evidence is expected',
+        running,
+      );
   }
 
   /** Whether all remaining exporters are back, and have had the time to exchange their records. */
@@ -134,7 +137,11 @@ export class RecordCloser {
       this.#removals.has(record.nodeId) &&
       nodes.some(({ id }) => id === record.nodeId) &&
       records.every((known) => known.bootId !== record.bootId);
-    if (received.some(isOfSuccessor)) this.#closeUpToRemovals(currentRecord);
+    if (received.some(isOfSuccessor))
+      this.#closeUpToRemovals(
+        'a peer has records of a new node with a reused ID',
+        currentRecord,
+      );
   }
 
   /** Closes the records if the ID of a removed machine joins with the ring that is recorded next. */
@@ -148,12 +155,13 @@ export class RecordCloser {
       return;
     const first = findFirstRingAfterRemovals(this.#removals, this.#store.records);
     if (!first) this.#membershipLog.noteUncleanReboot(startedAt);
-    this.#close(first ?? running);
+    this.#close('a node has joined with a reused ID', first ?? running);
   }
 
   /** What has happened since the removals stays open, because its evidence can still arrive. */
-  #closeUpToRemovals(running: MembershipRecord | undefined): void {
+  #closeUpToRemovals(reason: string, running: MembershipRecord | undefined): void {
     this.#close(
+      reason,
       findFirstRingAfterRemovals(this.#removals, this.#store.records) ?? running,
     );
   }
@@ -185,11 +193,15 @@ export class RecordCloser {
     const last = findLastPositionToPrune(this.#store.records);
     if (last === undefined) return;
     const current = this.#store.currentRecord?.position;
-    this.#storeDerivedEvents(() =>
+    const counts = this.#storeDerivedEvents(() =>
       this.#membershipLog.prune(
         ({ position }) => position <= last && position !== current,
       ),
     );
+    log.info('Pruned membership records of the history', {
+      reason: 'the records have reached their size limit',
+      ...counts,
+    });
   }
 
   /**
@@ -214,7 +226,7 @@ export class RecordCloser {
     // Continuing the old numbering once closes the outages that are still open.
     const continued = getRingSequence(last.position) + 1;
     this.#membershipLog.append(localNodeId, { ...entry, sequence: continued });
-    this.#close();
+    this.#close('the ring numbers have started again');
     return sequence;
   }
 
@@ -222,7 +234,7 @@ export class RecordCloser {
    * Replaces the records with the events that follow from them, because their node IDs or ring
    * numbers are about to mean something else. The records from the ring of `first` on remain.
    */
-  #close(first?: MembershipRecord): void {
+  #close(reason: string, first?: MembershipRecord): void {
     const formerIds = [...this.#removals.keys()];
     if (!first || first.bootId === bootId) this.#history.onClosing();
     const next =
@@ -236,15 +248,26 @@ export class RecordCloser {
     );
     if (!first?.quorate)
       this.#closedMemberIds = this.#store.records.flatMap(({ members }) => members);
-    this.#storeDerivedEvents(() => this.#membershipLog.close(first, formerIds));
+    const counts = this.#storeDerivedEvents(() =>
+      this.#membershipLog.close(first, formerIds),
+    );
+    log.info('Closed membership records of the history', {
+      reason,
+      former_node_ids: formerIds.join() || undefined,
+      ...counts,
+    });
     for (const [id, { time }] of this.#removals)
       endStoredAbsences(this.#store, [id], time);
     this.#removals = new Map();
     this.#history.onClosed(formerIds);
   }
 
-  /** Calls a function that deletes records, and stores the events that were derived from them. */
-  #storeDerivedEvents(deleteRecords: () => void): void {
+  /**
+   * Calls a function that deletes records, and stores the events that were derived from them.
+   * Returns the numbers of deleted and kept records, for the log.
+   */
+  #storeDerivedEvents(deleteRecords: () => void): LogFields {
+    const countBefore = this.#store.records.length;
     const before = this.#history.listDerivedEvents();
     deleteRecords();
     const remainingIds = new Set(this.#history.listDerivedEvents().map(getEventId));
@@ -252,5 +275,7 @@ export class RecordCloser {
     for (const event of before)
       if (!remainingIds.has(getEventId(event)))
         this.#store.putEvent({ ...event, id: undefined });
+    const kept = this.#store.records.length;
+    return { deleted: countBefore - kept, kept };
   }
 }

@@ -1,7 +1,7 @@
 /** The key-value pairs that follow a log message. Undefined values are omitted. */
-type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
+export type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** The log levels, the least severe first. `debug` exists for parity with other exporters. */
+/** The log levels, the least severe first. */
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
 /** The formats of a log line, as in Prometheus. */
@@ -28,6 +28,14 @@ class Logger {
     this.#format = format;
   }
 
+  /** Whether lines of a level are written. A caller can then skip the work of preparing them. */
+  isEnabled(level: LogLevel): boolean {
+    return LOG_LEVELS.indexOf(level) >= LOG_LEVELS.indexOf(this.#minLevel);
+  }
+
+  readonly debug = (message: string, fields?: LogFields): void =>
+    this.#write('debug', message, fields);
+
   readonly info = (message: string, fields?: LogFields): void =>
     this.#write('info', message, fields);
 
@@ -47,7 +55,7 @@ class Logger {
   };
 
   #write(level: LogLevel, message: string, fields: LogFields = {}, prefix = ''): void {
-    if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(this.#minLevel)) return;
+    if (!this.isEnabled(level)) return;
     const entry = { time: new Date().toISOString(), level, msg: message, ...fields };
     const line = this.#format === 'json' ? JSON.stringify(entry) : formatLogfmt(entry);
     process.stderr.write(`${prefix}${line}\n`);
