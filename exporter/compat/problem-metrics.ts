@@ -9,6 +9,7 @@ import {
 } from './phrases.ts';
 
 const labelNames = ['about', 'problem', 'severity'];
+const labelValues = { severity: ['critical', 'warning', 'unknown'] };
 
 /** The metrics that the rules and dashboards of releases 0.5.0 and 0.6.0 read. */
 export const legacyProblemMetrics: readonly MetricDefinition<ClusterState>[] = [
@@ -17,6 +18,7 @@ export const legacyProblemMetrics: readonly MetricDefinition<ClusterState>[] = [
     type: 'gauge',
     help: 'A current problem, identified by its legacy phrase. Always 1. Superseded by corosync_health_check.',
     labelNames,
+    labelValues,
     read: (state) =>
       selectAlerts(state, (alert) => !alert.isHeld && needsOperatorAction(alert)).map(
         (alert) => toSample(alert, 1),
@@ -27,6 +29,7 @@ export const legacyProblemMetrics: readonly MetricDefinition<ClusterState>[] = [
     type: 'gauge',
     help: 'Duration of a firing alert, in seconds, rounded down to whole minutes.',
     labelNames,
+    labelValues,
     read: (state) =>
       selectAlerts(state, (alert) => alert.state === 'firing').map((alert) =>
         toSample(alert, getAlertSecondsFlooredToMinute(alert)),

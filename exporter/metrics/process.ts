@@ -1,9 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
-import { listEnabledCollectors } from '../collectors/index.ts';
+import { collectors, listEnabledCollectors } from '../collectors/index.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { MetricDefinition } from '../model/metric.ts';
 import { version } from '../util/version.ts';
+
+const COLLECTOR_NAMES = collectors.map(({ name }) => name);
+/** The parts of the exporter that can fail like a collector. */
+const INTERNAL_PARTS = ['health', 'history'];
 
 /** The metrics about the exporter itself: its version, its collectors and its resource use. */
 export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
@@ -25,11 +29,11 @@ export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
     type: 'gauge',
     help: '1 if the collector ran without an internal error, else 0; history is also 0 while its file cannot be written.',
     labelNames: ['collector'],
+    labelValues: { collector: [...COLLECTOR_NAMES, ...INTERNAL_PARTS] },
     read: ({ collectorErrors, settings }) =>
       [
         ...listEnabledCollectors(settings.disabledCollectors).map(({ name }) => name),
-        'health',
-        'history',
+        ...INTERNAL_PARTS,
       ].map((name) => [{ collector: name }, !(name in collectorErrors)]),
   },
   {
@@ -37,6 +41,7 @@ export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
     type: 'gauge',
     help: 'Time that the collector took to read its component, in seconds.',
     labelNames: ['collector'],
+    labelValues: { collector: COLLECTOR_NAMES },
     read: ({ collectorSeconds, settings }) =>
       Object.entries(collectorSeconds)
         .filter(([name]) => !settings.disabledCollectors?.includes(name))

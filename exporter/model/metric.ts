@@ -14,6 +14,8 @@ export interface MetricDefinition<State> {
   /** One sentence, with the unit. It also appears in docs/metrics.md. */
   readonly help: string;
   readonly labelNames?: readonly string[];
+  /** The values of each label that has a fixed set. docs/metrics.md lists them. */
+  readonly labelValues?: Readonly<Record<string, readonly string[]>>;
   /**
    * Returns the value, or one sample per label set. A large metric should return the
    * same array while nothing has changed: the registry then reuses its text.

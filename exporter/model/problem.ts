@@ -96,12 +96,15 @@ export function createProblem<Label extends string>(
   };
 }
 
+/** The states of an alert, as in Prometheus. */
+export const ALERT_STATES = ['pending', 'firing'] as const;
+
 /**
  * A problem that is tracked as an alert: pending until it has lasted for `forSeconds`, and
  * firing after that.
  */
 export interface Alert extends Problem {
-  readonly state: 'pending' | 'firing';
+  readonly state: (typeof ALERT_STATES)[number];
   /** Time since the check first failed. */
   readonly activeSeconds: number;
   /**

@@ -10,6 +10,7 @@ import { allChecks } from '../../exporter/health/catalog.ts';
 import { generatedFiles } from '../../scripts/generate/files.ts';
 import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
+import { hasFixedValues, readDocumentedValues } from '../support/label-values.ts';
 import {
   findDeadLinks,
   linkResolves,
@@ -72,6 +73,12 @@ test('rules and dashboards use only metrics that exist', () => {
       (read(file).match(pattern) ?? []).filter((name) => !names.includes(name)),
       file,
     ).toEqual([]);
+});
+
+test('docs/metrics.md lists the values of every label that has a fixed set', () => {
+  for (const { name, labelNames = [] } of allMetrics)
+    for (const label of labelNames.filter((each) => hasFixedValues(name, each)))
+      expect(readDocumentedValues(name, label), `${name}{${label}}`).not.toEqual([]);
 });
 
 test('the docs name only alerts that exist', () => {

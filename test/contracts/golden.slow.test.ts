@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { findUndocumentedValues } from '../support/label-values.ts';
 import { formatWithAndWithoutCache } from './golden/adapter.ts';
 import { TestCluster } from './golden/cluster.ts';
 import { findDifferences } from './golden/compare.ts';
@@ -53,10 +54,12 @@ if (recordedVersion) {
     `%s: the output matches ${LATEST_RELEASE}`,
     async (name, scenario) => {
       const released = getRecorded(LATEST_RELEASE, name);
-      const differences = findDifferences(released, await runScenario(scenario))
+      const output = await runScenario(scenario);
+      const differences = findDifferences(released, output)
         .filter(({ path }) => !isIntendedChange(name, path))
         .map(({ path, message }) => `${path} ${message}`);
       expect(differences).toEqual([]);
+      expect(findUndocumentedValues(Object.keys(output.metrics))).toEqual([]);
     },
   );
 }

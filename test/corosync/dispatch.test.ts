@@ -46,12 +46,24 @@ test('one scrape counts a whole burst of membership changes, and shows the last 
   corosync.join([1, 2, 3]);
   const value = await scrape();
   expect(value(QUORUM_LOSSES)).toBe(20);
+  expect(value('corosync_quorum_losses_total')).toBe(20);
   expect(value('corosync_quorum_transitions_total{to="quorate"}')).toBe(20);
   expect(value(countedFor('leaves', 5))).toBe(21);
   expect(value(countedFor('joins', 5))).toBe(20);
   expect(value('corosync_cpg_confchg_total{reason="nodedown"}')).toBe(62);
   expect(value('corosync_quorum_quorate')).toBe(1);
   expect(ALL.map((id) => value(member(id)))).toEqual([1, 1, 1, 0, 0]);
+});
+
+test('a restart of Corosync is a transition, but no loss of quorum', async () => {
+  corosync.condition = 'stopped';
+  await scrape();
+  corosync.join([1]);
+  corosync.condition = 'running';
+  await pass(2);
+  const value = await scrape();
+  expect(value('corosync_quorum_quorate')).toBe(0);
+  expect([value(QUORUM_LOSSES), value('corosync_quorum_losses_total')]).toEqual([1, 0]);
 });
 
 describe.each(['quorum', 'cpg'])('%s_dispatch', (library) => {

@@ -7,6 +7,7 @@ import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
 import { createScraper } from '../support/expose-text.ts';
+import { findUndocumentedValues } from '../support/label-values.ts';
 import { buildCluster } from '../support/states.ts';
 
 const METRICS_WITHOUT_SAMPLES = [
@@ -64,6 +65,7 @@ test('the metrics of --demo match demo.prom, and have values', async () => {
     .replace(/(version|node_version)="[^"]+"/g, '$1="0"')
     .replace(/\d\d:\d\d(:\d\d)? UTC/g, '00:00 UTC')
     .replace(/\n\n+/g, '\n');
+  expect(findUndocumentedValues(text.split('\n'))).toEqual([]);
   await expect(text).toMatchFileSnapshot('demo.prom');
   const empty = Array.from(
     text.matchAll(/^# TYPE (\w+) \w+\n(?!\1[ {])/gm),

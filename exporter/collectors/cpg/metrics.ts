@@ -3,7 +3,7 @@ import { findMemberNodes } from '../../corosync/membership.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { getNodeMetricLabels } from '../../model/node.ts';
-import type { PeerTraffic } from '../../model/peers.ts';
+import { PEER_MESSAGE_KINDS, type PeerTraffic } from '../../model/peers.ts';
 
 const CODES_BY_REASON: Readonly<Record<string, number>> = {
   join: CpgReason.CPG_REASON_JOIN,
@@ -27,6 +27,7 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: "Number of times that an exporter joined or left the exporters' own CPG group.",
     labelNames: ['reason'],
+    labelValues: { reason: Object.keys(CODES_BY_REASON) },
     read: ({ peerGroupStats }) =>
       Object.entries(CODES_BY_REASON).map(([reason, code]) => [
         { reason },
@@ -44,6 +45,7 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: "Number of CPG messages that this exporter has sent on Corosync's network.",
     labelNames: ['kind'],
+    labelValues: { kind: PEER_MESSAGE_KINDS },
     read: (state) => listTraffic(state, 'messages'),
   },
   {
@@ -51,6 +53,7 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: 'Payload of the CPG messages that this exporter has sent, in bytes.',
     labelNames: ['kind'],
+    labelValues: { kind: PEER_MESSAGE_KINDS },
     read: (state) => listTraffic(state, 'bytes'),
   },
   {
@@ -58,6 +61,7 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: 'Number of times that a CPG message was due, but had to wait for the budget or for a calm network.',
     labelNames: ['kind'],
+    labelValues: { kind: PEER_MESSAGE_KINDS },
     read: (state) => listTraffic(state, 'deferrals'),
   },
 ];

@@ -1,5 +1,5 @@
 import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
-import type { MetricDefinition, Sample } from '../../model/metric.ts';
+import type { MetricDefinition, MetricValue, Sample } from '../../model/metric.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import {
   memoizeByIdentityAndDeepEquality,
@@ -15,6 +15,27 @@ import type {
   PacemakerResource,
   PacemakerState,
 } from './state.ts';
+
+const NODE_CONDITIONS = [
+  'online',
+  'standby',
+  'maintenance',
+  'pending',
+  'unclean',
+  'unhealthy',
+  'dc',
+  'remote',
+  'joining',
+] as const;
+const RESOURCE_CONDITIONS = [
+  'down',
+  'starting',
+  'blocked',
+  'failed',
+  'unmanaged',
+  'disabled',
+  'duplicate',
+] as const;
 
 /** The Prometheus metrics for Pacemaker and SBD. */
 export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacemaker>[] =
@@ -42,6 +63,7 @@ export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacema
       type: 'gauge',
       help: 'Whether a condition, such as online, standby or unclean, applies to the node (1) or not (0).',
       labelNames: ['node', 'condition'],
+      labelValues: { condition: NODE_CONDITIONS },
       read: (cluster) =>
         getStatusIfAvailable(cluster.pacemaker)?.nodes.flatMap((node) =>
           sampleNodeConditions(node, cluster),
@@ -52,6 +74,7 @@ export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacema
       type: 'gauge',
       help: 'An active instance of the resource, with its node and role; always 1.',
       labelNames: ['resource', 'node', 'role'],
+      labelValues: { role: ['started', 'promoted', 'unpromoted'] },
       read: readOncePerStatus(sampleInstances),
     },
     {
@@ -59,6 +82,7 @@ export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacema
       type: 'gauge',
       help: 'Whether a condition, such as down, failed or unmanaged, applies to the resource (1) or not (0).',
       labelNames: ['resource', 'condition'],
+      labelValues: { condition: RESOURCE_CONDITIONS },
       read: readOncePerStatus((state) =>
         state.resources.flatMap((resource) =>
           sampleResourceConditions(resource, state),
@@ -167,7 +191,9 @@ function sampleNodeConditions(
     dc,
     remote: id === undefined,
     joining: cluster.groups && isNodeJoiningPacemaker(node, cluster),
-  }).map(([condition, value]) => [{ node: name, condition }, value]);
+  } satisfies Record<(typeof NODE_CONDITIONS)[number], MetricValue>).map(
+    ([condition, value]) => [{ node: name, condition }, value],
+  );
 }
 
 function sampleResourceConditions(
@@ -183,7 +209,9 @@ function sampleResourceConditions(
     unmanaged: !managed,
     disabled,
     duplicate: duplicates.length > 0,
-  }).map(([condition, value]) => [{ resource: id, condition }, value]);
+  } satisfies Record<(typeof RESOURCE_CONDITIONS)[number], MetricValue>).map(
+    ([condition, value]) => [{ resource: id, condition }, value],
+  );
 }
 
 function sampleInstances({ resources }: PacemakerState): Sample[] {

@@ -1,3 +1,4 @@
+import { CsError } from '../../../src/index.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import {
   type ConnectionName,
@@ -37,6 +38,7 @@ export const ipcConnectionMetrics: readonly MetricDefinition<CorosyncState>[] = 
     type: 'gauge',
     help: '1 if the exporter is connected to Corosync through this library, else 0.',
     labelNames: ['library'],
+    labelValues: { library: connectionNames },
     read: readPerConnection((library, { connected }) => [[{ library }, connected]]),
   },
   {
@@ -44,6 +46,7 @@ export const ipcConnectionMetrics: readonly MetricDefinition<CorosyncState>[] = 
     type: 'counter',
     help: 'Number of connections that the exporter has made to Corosync.',
     labelNames: ['library'],
+    labelValues: { library: connectionNames },
     read: readPerConnection((library, { connects }) => [[{ library }, connects]]),
   },
   {
@@ -51,6 +54,7 @@ export const ipcConnectionMetrics: readonly MetricDefinition<CorosyncState>[] = 
     type: 'counter',
     help: 'Number of dispatch calls, with which the exporter reads events from Corosync.',
     labelNames: ['library'],
+    labelValues: { library: connectionNames },
     read: readPerConnection((library, { dispatches }) => [[{ library }, dispatches]]),
   },
   {
@@ -58,6 +62,7 @@ export const ipcConnectionMetrics: readonly MetricDefinition<CorosyncState>[] = 
     type: 'counter',
     help: 'Number of dispatch calls that failed, by error code.',
     labelNames: ['library', 'code'],
+    labelValues: { library: connectionNames, code: DISPATCH_ERROR_CODES },
     read: readPerConnection(listDispatchErrors),
   },
   {
@@ -65,6 +70,10 @@ export const ipcConnectionMetrics: readonly MetricDefinition<CorosyncState>[] = 
     type: 'counter',
     help: 'Number of other calls to Corosync that failed, by function and error code.',
     labelNames: ['library', 'call', 'code'],
+    labelValues: {
+      library: connectionNames,
+      code: Object.keys(CsError).filter((name) => name !== 'CS_OK'),
+    },
     read: readPerConnection(listCallErrors),
   },
 ];

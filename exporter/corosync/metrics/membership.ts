@@ -17,10 +17,17 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     read: ({ quorum }) => quorum?.lostSeconds,
   },
   {
+    name: 'corosync_quorum_losses_total',
+    type: 'counter',
+    help: 'Number of times that this node lost quorum while Corosync kept running.',
+    read: ({ quorumLosses }) => quorumLosses,
+  },
+  {
     name: 'corosync_quorum_transitions_total',
     type: 'counter',
-    help: 'Number of times that this node gained or lost quorum.',
+    help: 'Number of times that this node gained or lost quorum, also through a restart of Corosync.',
     labelNames: ['to'],
+    labelValues: { to: ['quorate', 'inquorate'] },
     read: ({ quorumTransitions }) => [
       [{ to: 'quorate' }, quorumTransitions?.gained],
       [{ to: 'inquorate' }, quorumTransitions?.lost],

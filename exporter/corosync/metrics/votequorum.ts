@@ -43,6 +43,7 @@ export const votequorumMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'gauge',
     help: '1 if the option of votequorum(5) is in effect, else 0.',
     labelNames: ['flag'],
+    labelValues: { flag: Object.keys(FLAGS_BY_OPTION) },
     read: ({ votes }) =>
       Object.entries(FLAGS_BY_OPTION).map(([flag, bit]) => [
         { flag },
