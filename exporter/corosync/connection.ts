@@ -1,6 +1,8 @@
 import type { Connection } from '../../src/connection.ts';
 import { CorosyncError, CsError, csErrorName, DispatchMode } from '../../src/index.ts';
+import { log } from '../util/log.ts';
 import type { CommonConnectionMethodName } from './client.ts';
+import { type IpcEvent, logDispatchedEvents, logFailedCall } from './ipc-log.ts';
 
 /** The values of the label `library`: one for each IPC connection that has metrics. */
 export const connectionNames = [
@@ -80,7 +82,7 @@ const REFUSAL_CODES: ReadonlySet<number> = new Set([
  */
 export class ReconnectingIpcConnection<
   Conn extends Pick<Connection<Event>, CommonConnectionMethodName>,
-  Event,
+  Event extends IpcEvent,
 > {
   readonly name: ConnectionName;
   readonly #options: IpcConnectionCallbacks<Conn, Event>;
@@ -160,6 +162,7 @@ export class ReconnectingIpcConnection<
     const task = this.#activeTask;
     if (!task || performance.now() - task.startedAt < STALL_TIMEOUT_MS) return;
     this.#retryAt = performance.now() + RECONNECT_DELAY_MS;
+    log.debug('Ending a connection whose call is stalled', { library: this.name });
     task.connection.endDispatch();
   }
 
@@ -171,8 +174,11 @@ export class ReconnectingIpcConnection<
   #dispatch(connection: Conn, { isDead }: { isDead: boolean }): void {
     const { code, events } = connection.dispatch(DispatchMode.CS_DISPATCH_ALL);
     this.#dispatches += 1;
-    if (code !== CsError.CS_OK)
+    logDispatchedEvents(this.name, events);
+    if (code !== CsError.CS_OK) {
+      log.debug('Dispatch failed', { library: this.name, code: csErrorName(code) });
       this.#dispatchErrors = addError(this.#dispatchErrors, code);
+    }
     if (isDead || FATAL_CODES.has(code)) this.#drop(connection);
     for (const event of events) this.#options.handle?.(event);
   }
@@ -186,6 +192,7 @@ export class ReconnectingIpcConnection<
       return await task(connection);
     } catch (error) {
       if (!(error instanceof CorosyncError)) throw error;
+      logFailedCall(this.name, error);
       this.#countCallError(error);
       // A last dispatch handles the events that the library still delivers, and counts its
       // result code, as if the poll loop had been the first to notice the failure.
@@ -204,6 +211,7 @@ export class ReconnectingIpcConnection<
     if (performance.now() < this.retryAt) return this.#connection;
     this.#retryAt = performance.now() + RECONNECT_DELAY_MS;
     this.#connectErrorCode = undefined;
+    log.debug('Connecting to Corosync', { library: this.name });
     let connection: Conn | undefined;
     try {
       connection = await this.#options.connect();
@@ -222,6 +230,7 @@ export class ReconnectingIpcConnection<
     }
     this.#connection = connection;
     this.#connects += 1;
+    log.debug('Connected to Corosync', { library: this.name });
     return connection;
   }
 

@@ -21,6 +21,7 @@ import type {
   CorosyncDetailReaderFactory,
   CorosyncDetails,
 } from './detail-reader.ts';
+import { logFailedCall } from './ipc-log.ts';
 import { CorosyncLivenessTracker } from './liveness.ts';
 import { MembershipTracker } from './membership.ts';
 import type { OfflineNodeReader } from './offline-node.ts';
@@ -338,7 +339,10 @@ export class CorosyncSnapshotReader {
     // A quorum device can vote for some nodes only. The call fails if the other node has
     // just left.
     const otherVotes = this.#config.value?.qdevice
-      ? await votequorum.getinfo(otherId).catch(() => votes)
+      ? await votequorum.getinfo(otherId).catch((error: unknown) => {
+          logFailedCall('votequorum', error);
+          return votes;
+        })
       : votes;
     return {
       votes,

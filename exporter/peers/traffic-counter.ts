@@ -1,5 +1,6 @@
 import { CorosyncError, CsError } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync/client.ts';
+import { logFailedCall } from '../corosync/ipc-log.ts';
 import {
   PEER_MESSAGE_KINDS,
   type PeerMessageKind,
@@ -27,9 +28,10 @@ export class PeerTrafficCounter {
     try {
       await cpg.mcastJoined(message);
     } catch (error) {
-      if (error instanceof CorosyncError && error.code === CsError.CS_ERR_TRY_AGAIN)
-        return false;
-      throw error;
+      if (!(error instanceof CorosyncError && error.code === CsError.CS_ERR_TRY_AGAIN))
+        throw error;
+      logFailedCall('cpg', error);
+      return false;
     }
     this.#add(kind, { messages: 1, bytes: message.byteLength, deferrals: 0 });
     return true;

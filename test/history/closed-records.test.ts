@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { FormerNodeDetector } from '../../exporter/corosync/former-nodes.ts';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
@@ -7,6 +7,7 @@ import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';
+import { log } from '../../exporter/util/log.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
 beforeEach(() => {
@@ -494,3 +495,48 @@ test.each(['removal', 'stop', 'second ring'])(
     ]);
   },
 );
+
+test.each([
+  ['a new name', (machine) => machine.configure('abx')],
+  [
+    'a new ID',
+    (machine) => {
+      machine.stopCorosync();
+      machine.startCorosync('cab', 2, 21);
+    },
+  ],
+  [
+    'ring numbers',
+    (machine) => {
+      machine.stopCorosync();
+      machine.startCorosync('abc', 1, 9, [1, 2, 3]);
+    },
+  ],
+  [
+    'a reused ID',
+    (machine) => {
+      machine.enter(21, [1, 2], { departures: { 3: {} } });
+      machine.configure('abx');
+      machine.enter(25, [1, 2, 3]);
+    },
+  ],
+  [
+    'size limit',
+    (machine) => {
+      for (let ring = 21; ring < 1021; ring += 1)
+        machine.store.putRecord(buildPeerRecord(2, ring, [1, 2, 3], 'b'));
+      machine.enter(1025, [1, 2, 3]);
+    },
+  ],
+])('deleting records is logged once, with the reason "%s"', (reason, change) => {
+  const info = vi.spyOn(log, 'info').mockImplementation(() => {});
+  onTestFinished(() => info.mockRestore());
+  change(createUsedMachine());
+  expect(info.mock.calls).toMatchObject([
+    [
+      expect.stringContaining('membership records'),
+      { reason: expect.stringContaining(reason) },
+    ],
+  ]);
+  expect(info.mock.calls[0][1].deleted).toBeGreaterThan(0);
+});
