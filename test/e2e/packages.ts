@@ -3,6 +3,7 @@
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 import { execFileSync } from 'node:child_process';
 import { testAnsibleRole } from './packages/ansible-role.ts';
+import { testBugReport } from './packages/bug-report.ts';
 import { testChangingCluster } from './packages/changing-cluster.ts';
 import { testDeb } from './packages/deb.ts';
 import { testImage } from './packages/image.ts';
@@ -39,6 +40,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-1.0.2-bookworm': () => testRollingUpgrade('bookworm', '1.0.2'),
   'upgrade-1.0.2-trixie': () => testRollingUpgrade('trixie', '1.0.2'),
   'changing-cluster': testChangingCluster,
+  'bug-report': testBugReport,
   runbooks: testRunbooks,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
