@@ -102,6 +102,7 @@ export class ReconnectingIpcConnection<
   #queue: Promise<unknown> = Promise.resolve();
   #connects = 0;
   #dispatches = 0;
+  #hasDispatchFailed = false;
   #dispatchErrors: ConnectionStats['dispatchErrors'] = {};
   #callErrors: ConnectionStats['callErrors'] = {};
 
@@ -117,6 +118,11 @@ export class ReconnectingIpcConnection<
   /** The `cs_error_t` of the last connection attempt, if it failed. */
   get connectErrorCode(): number | undefined {
     return this.#connectErrorCode;
+  }
+
+  /** Whether the last dispatch has failed, so that events can still be queued. */
+  get hasDispatchFailed(): boolean {
+    return this.#hasDispatchFailed;
   }
 
   /** The earliest time for the next connection attempt, on the monotonic clock. */
@@ -175,7 +181,8 @@ export class ReconnectingIpcConnection<
     const { code, events } = connection.dispatch(DispatchMode.CS_DISPATCH_ALL);
     this.#dispatches += 1;
     logDispatchedEvents(this.name, events);
-    if (code !== CsError.CS_OK) {
+    this.#hasDispatchFailed = code !== CsError.CS_OK;
+    if (this.#hasDispatchFailed) {
       log.debug('Dispatch failed', { library: this.name, code: csErrorName(code) });
       this.#dispatchErrors = addError(this.#dispatchErrors, code);
     }

@@ -449,7 +449,7 @@ export class CorosyncSnapshotReader {
       totalVotesAtPeer: response?.totalVotesAtPeer,
       ...this.#membership.getSnapshot(
         response?.quorate,
-        isStable && this.#isMembershipKnown,
+        isStable && this.#isMembershipKnown && !this.#session.quorum.hasDispatchFailed,
       ),
       membershipStats: this.#countJoinsAndLeaves(),
       schedulingDelayCount: 0,

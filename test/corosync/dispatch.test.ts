@@ -117,6 +117,13 @@ test('quorum is omitted while a failed dispatch holds back the news of its loss'
   expect((await scrape())('corosync_quorum_quorate')).toBe(0);
 });
 
+test('the members are omitted while a failed dispatch can hold back their change', async () => {
+  corosync.join([1, 2, 3, 4]);
+  corosync.failNextDispatch('quorum', CsError.CS_ERR_MESSAGE_ERROR);
+  expect((await scrape())('corosync_membership_members')).toBeUndefined();
+  expect((await scrape())('corosync_membership_members')).toBe(4);
+});
+
 test('a node whose exporter left the CPG group first is not a failure, even in one burst', async () => {
   corosync.stopExporter(5, CpgReason.CPG_REASON_LEAVE);
   corosync.join([1, 2, 3, 4]);
