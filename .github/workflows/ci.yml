@@ -25,6 +25,24 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
+  # Debian 12 runs the .deb with Node.js 18, and the image has 24.
+  demo:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    strategy:
+      matrix:
+        node-version: [18, 24]
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${{ matrix.node-version }}
+      - run: npm ci --ignore-scripts
+      - run: npm run build
+      - run: dist/exporter/main.js --demo --once
+
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -49,7 +67,7 @@ jobs:
 
   release:
     if: github.ref_type == 'tag'
-    needs: [test, packages]
+    needs: [test, demo, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
