@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startWatchdogKeepAlives } from '../../exporter/cli/serve/systemd-watchdog.ts';
 import { log } from '../../exporter/util/log.ts';
+import { pythonTest } from '../support/python.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const RECEIVER = `
@@ -41,7 +42,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test.each([
+pythonTest.each([
   ['a file', join(tempDir, 'notify')],
   ['an abstract socket', `@corosync-exporter-test-${process.pid}`],
 ])(

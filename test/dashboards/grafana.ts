@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { requireUiTool } from '../ui-tools/require.ts';
 import type { QueryServer, Result, Steps } from './query-server.ts';
 
 /** A column of a Grafana data frame. */
@@ -76,7 +77,7 @@ export const readDashboard = (name: string): string =>
 
 /** Loads a release of `@grafana/data` by its package name. */
 export function loadGrafana(name: string): Grafana {
-  const require = createRequire(createRequire(import.meta.url).resolve(name));
+  const require = createRequire(requireUiTool.resolve(name));
   // Grafana needs a `window`. With one, this dependency would look for a document while it loads.
   Reflect.deleteProperty(globalThis, 'window');
   require('react-use');
@@ -87,7 +88,7 @@ export function loadGrafana(name: string): Grafana {
   });
   if (!('navigator' in globalThis))
     Object.assign(globalThis, { navigator: { languages: ['en'] } });
-  const data = createRequire(import.meta.url)(name);
+  const data = requireUiTool(name);
   const transformers = new Set<{ id: string }>(
     Object.values(data.standardTransformers),
   );

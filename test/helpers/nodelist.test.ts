@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
+import { pythonTest } from '../support/python.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // The script stands in for `corosync-cmapctl -g KEY...`, which ends at the first key that it
@@ -26,7 +27,7 @@ print(*sorted(read_corosync_node_ids()), end='')`;
 const IDS = '0.nodeid=1 0.ring0_addr=a 1.nodeid=20 1.ring0_addr=b';
 
 // The prediction removes each node that is not in the list, so a partial list is worse than none.
-test.each([
+pythonTest.each([
   ['all IDs', IDS, '1 20'],
   ['no ID if a node has none', `${IDS} 2.ring0_addr=c 3.nodeid=4`, ''],
   ['no ID if Corosync fails in between', `${IDS} 2.nodeid=CS_ERR_TRY_AGAIN`, ''],

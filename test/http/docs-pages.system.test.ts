@@ -1,7 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../../exporter/health/catalog.ts';
 import { SERVED_DOCS } from '../../exporter/http/docs-route.ts';
@@ -9,6 +8,7 @@ import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { findFreePort } from '../support/free-port.ts';
 import { listCommands } from '../support/manual.ts';
 import { tempDir } from '../support/temp-dir.ts';
+import { type Browser, launchBrowser, type Page } from '../ui-tools/browser.ts';
 
 const MANUAL = readFileSync('docs/prometheus.md', 'utf8');
 const ALERTS = [
@@ -24,10 +24,7 @@ beforeAll(async () => {
   const demo = spawn(EXPORTER_PATH, ['--demo', `--web.listen-address=${address}`]);
   exporter = demo;
   await once(demo.stderr, 'data');
-  browser = await puppeteer.launch({
-    executablePath: '/usr/bin/chromium',
-    args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking'],
-  });
+  browser = await launchBrowser();
   page = await browser.newPage();
 });
 afterAll(async () => {

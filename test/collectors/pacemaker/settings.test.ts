@@ -12,6 +12,7 @@ import { parsePacemakerDurationSeconds } from '../../../exporter/collectors/pace
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
 import { createReading } from '../../../exporter/model/component.ts';
+import { pythonTest } from '../../support/python.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { runCollectorChecks } from '../run-collector-checks.ts';
@@ -146,7 +147,7 @@ test.each<[string, Settings]>([
   expect(listProblems(settings)).toEqual([]);
 });
 
-test("the helper publishes only the durations in sbd's file", () => {
+pythonTest("the helper publishes only the durations in sbd's file", () => {
   const publish = (input: string) =>
     parseSbdFileTimeouts(
       execFileSync(

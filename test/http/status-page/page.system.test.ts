@@ -1,9 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
-import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { parseHistoryExpansion } from '../../../exporter/http/status-page/history.ts';
@@ -13,6 +11,8 @@ import {
 } from '../../../exporter/http/status-page/page.ts';
 import { EXPORTER_PATH } from '../../lab/exporter.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
+import { type Browser, launchBrowser, type Page } from '../../ui-tools/browser.ts';
+import { requireUiTool } from '../../ui-tools/require.ts';
 import { buildClusterWithUnstableLink } from './unstable-link.ts';
 
 const url = 'http://127.0.0.1:15499/';
@@ -20,10 +20,7 @@ let exporter: ChildProcess;
 let browser: Browser;
 let page: Page;
 beforeAll(async () => {
-  browser = await puppeteer.launch({
-    executablePath: '/usr/bin/chromium',
-    args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking'],
-  });
+  browser = await launchBrowser();
   page = await browser.newPage();
   const demo = spawn(
     EXPORTER_PATH,
@@ -178,7 +175,7 @@ test('axe finds no accessibility violations in the light or dark color scheme', 
       await visitor.emulateMediaFeatures([{ name: 'prefers-color-scheme', value }]);
       await visitor.goto(address);
       await visitor.addScriptTag({
-        path: createRequire(import.meta.url).resolve('axe-core'),
+        path: requireUiTool.resolve('axe-core'),
       });
       const violations = 'axe.run().then((result) => result.violations)';
       expect(await visitor.evaluate(violations)).toEqual([]);
