@@ -137,8 +137,13 @@ function getInlinePem(pemLabel: string, { key, value, error }: YamlSetting): str
 async function readPem(
   path: string,
   pemLabel: string,
-  { error }: YamlSetting,
+  { key, error }: YamlSetting,
 ): Promise<string> {
+  // The messages below quote the path, and a private key must not reach the journal.
+  if (path.includes('-----BEGIN'))
+    throw error(
+      `write a path. For the PEM text itself, use ${key.replace(/_file$/, '')}`,
+    );
   let text: string;
   try {
     text = await readFile(path, 'latin1');

@@ -71,6 +71,10 @@ test.each([
     'rate_limit:\n  burst: many',
     ':2: rate_limit.burst: write a number of requests, such as 20',
   ],
+  [
+    tls.replace('server.key', '|\n    -----BEGIN PRIVATE KEY-----\n    secret'),
+    /^:3: tls_server_config.key_file: write a path. For the PEM text itself, use tls_server_config.key$/,
+  ],
   ['rate_limit:\n  interval: 5', /^:2: rate_limit.interval: write a duration/],
   ['http_server_config.headers.Content-Encoding: br', /sets this header itself/],
   ['http_server_config.headers.X-Frame-Options: never', /write deny or sameorigin/],
