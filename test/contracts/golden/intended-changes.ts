@@ -8,13 +8,7 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [
-  {
-    reason: 'A failover check no longer hides a disabled fence device.',
-    scenario: /^pacemaker\/fence-device-disabled$/,
-    path: /^metrics\.corosync_health_check.*check="PacemakerFenceDeviceUnavailable"/,
-  },
-];
+const intendedChanges: readonly IntendedChange[] = [];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>

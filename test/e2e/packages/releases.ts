@@ -12,6 +12,7 @@ const COMMITS = {
   '1.0.0': '491a1860',
   '1.0.1': '0b688239',
   '1.0.2': 'faae7ed1',
+  '1.1.0': 'e54335a0',
 } as const;
 
 /** A version from which operators upgrade to this one. */

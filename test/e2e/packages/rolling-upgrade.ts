@@ -103,7 +103,15 @@ const SINCE_0_7_0: Expectations = {
 // The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
 const RELEASES: Readonly<
   Record<
-    '0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0' | '1.0.0' | '1.0.1' | '1.0.2',
+    | '0.5.0'
+    | '0.6.0'
+    | '0.7.0'
+    | '0.8.0'
+    | '0.9.0'
+    | '1.0.0'
+    | '1.0.1'
+    | '1.0.2'
+    | '1.1.0',
     Expectations
   >
 > = {
@@ -163,6 +171,7 @@ const RELEASES: Readonly<
   '1.0.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
   '1.0.1': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
   '1.0.2': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
+  '1.1.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
 };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
