@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import {
@@ -12,6 +12,7 @@ import {
   startDrbdHelper,
   waitForNextState,
 } from '../../helpers/drbd-status.ts';
+import { pythonTest as test } from '../../support/python.ts';
 import {
   formatRebootableNodes,
   listDrbdProblems,

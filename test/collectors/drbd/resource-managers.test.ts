@@ -8,6 +8,7 @@ import {
   startProxmoxHelper,
 } from '../../helpers/proxmox-status.ts';
 import { evaluate } from '../../support/evaluate.ts';
+import { pythonTest } from '../../support/python.ts';
 import { started, status } from '../proxmox/pve.ts';
 import {
   buildDrbdCluster,
@@ -54,19 +55,22 @@ test('a Pacemaker service lists its DRBD resources, and the page shows the age o
   );
 });
 
-test('a Proxmox VE guest lists the DRBD resources that hold its disks', async () => {
-  const disks = [
-    'linstor:pm-1a2b3c4d_100,size=8G',
-    'linstor:vm-100-disk-1',
-    'tank:vm-1',
-  ];
-  const proxmox = startProxmoxHelper({
-    ...status({ 'vm:100': started('node1') }),
-    'storage.cfg': 'drbd: linstor\n\nzfspool: tank\n',
-    'nodes/node1/qemu-server/100.conf': disks
-      .map((disk, i) => `scsi${i}: ${disk}\n`)
-      .join(''),
-  });
-  const drbdResources = ['pm-1a2b3c4d', 'vm-100-disk-1'];
-  await readFrom(proxmox).toMatchObject({ guests: [{ drbdResources }] });
-});
+pythonTest(
+  'a Proxmox VE guest lists the DRBD resources that hold its disks',
+  async () => {
+    const disks = [
+      'linstor:pm-1a2b3c4d_100,size=8G',
+      'linstor:vm-100-disk-1',
+      'tank:vm-1',
+    ];
+    const proxmox = startProxmoxHelper({
+      ...status({ 'vm:100': started('node1') }),
+      'storage.cfg': 'drbd: linstor\n\nzfspool: tank\n',
+      'nodes/node1/qemu-server/100.conf': disks
+        .map((disk, i) => `scsi${i}: ${disk}\n`)
+        .join(''),
+    });
+    const drbdResources = ['pm-1a2b3c4d', 'vm-100-disk-1'];
+    await readFrom(proxmox).toMatchObject({ guests: [{ drbdResources }] });
+  },
+);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
@@ -8,6 +8,7 @@ import {
   expectState,
   startProxmoxHelper,
 } from '../../helpers/proxmox-status.ts';
+import { pythonTest as test } from '../../support/python.ts';
 import { file, started, status } from './pve.ts';
 
 /** Lines of the configuration of a guest on node3, and why each one prevents failover. */

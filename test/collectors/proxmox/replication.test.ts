@@ -1,5 +1,5 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
@@ -8,6 +8,7 @@ import {
   replicationStateFile,
   startProxmoxHelper,
 } from '../../helpers/proxmox-status.ts';
+import { pythonTest as test } from '../../support/python.ts';
 import { file, seconds, started, status } from './pve.ts';
 
 test('a replica allows failover if it exists and is kept up to date', async () => {
