@@ -18,7 +18,9 @@ const PASSWORD = 'not-for-strangers';
 const HASH = '$2y$10$nbtoF12Nxwj5Ew.rubd05u9m76xKv1X590kPnzzH0sN7Pj1Yj9QZe';
 const CREDENTIALS = `prometheus:${PASSWORD}`;
 const SECRETS = [PASSWORD, HASH, btoa(CREDENTIALS), 'PRIVATE KEY'];
-const INCIDENT = /node2 left unexpectedly|Corosync.* on node2/;
+const INCIDENT = /node2 left unexpectedly/;
+/** The failed node has only seen its Corosync go. The second line is about the host. */
+const OWN_INCIDENT = /(^ +[\d:]+ +Cannot connect to Corosync$.*){2}/ms;
 
 /** Follows "Report a bug" after a node has failed, and reads the archives on the host. */
 export const testBugReport = (): Promise<void> =>
@@ -32,7 +34,7 @@ export const testBugReport = (): Promise<void> =>
     crashCorosync(node2);
     await step('node1 records the failure', () => !!findFailure(readEvents(node1)));
 
-    await checkReport(node1, 'a surviving node', {
+    await checkReport(node1, 'a surviving node', INCIDENT, {
       'history.txt': INCIDENT,
       'status.txt': /node2 is offline/,
       'metrics.txt': /^corosync_membership_node_losses_total\{node_id="2".* 1$/m,
@@ -40,12 +42,12 @@ export const testBugReport = (): Promise<void> =>
       'helpers/configuration.xml': /id="web"/,
     });
     node2.sh('systemctl stop corosync-exporter');
-    await checkReport(node2, 'a node without Corosync and the exporter', {
+    await checkReport(node2, 'a node without Corosync and the exporter', OWN_INCIDENT, {
       'metrics.txt': /^corosync_up 0$/m,
       'journal.txt': /msg="Dispatch failed"/,
     });
     await protectPort(node1);
-    await checkReport(node1, 'a node with TLS and a password', {
+    await checkReport(node1, 'a node with TLS and a password', INCIDENT, {
       'doctor.txt': /HTTPS/,
       'metrics.txt': /^corosync_up 1$/m,
     });
@@ -79,6 +81,7 @@ async function protectPort(node: Machine): Promise<void> {
 async function checkReport(
   node: Machine,
   title: string,
+  incident: RegExp,
   expected: Readonly<Record<string, RegExp>>,
 ): Promise<void> {
   node.write('/pasted', BLOCK);
@@ -96,21 +99,25 @@ async function checkReport(
       SECRETS.filter((secret) => content.includes(secret)),
       [],
     );
-    await checkHistory(join(directory, 'state'), title);
+    await checkHistory(join(directory, 'state'), title, incident);
   } finally {
     rmSync(directory, { recursive: true });
   }
 }
 
 /** Reads a copied state directory, as CONTRIBUTING.md describes. */
-async function checkHistory(stateDirectory: string, title: string): Promise<void> {
+async function checkHistory(
+  stateDirectory: string,
+  title: string,
+  incident: RegExp,
+): Promise<void> {
   const command = [`STATE_DIRECTORY=${stateDirectory}`, EXPORTER_PATH];
   const address = `--web.listen-address=127.0.0.1:${await findFreePort()}`;
   const exporter = spawn('env', [...command, address], { stdio: 'ignore' });
   const exited = once(exporter, 'exit');
   try {
     await step(`the archive of ${title} shows the incident, and no secret`, () =>
-      assertMatch(run('env', ...command, 'history'), INCIDENT),
+      assertMatch(run('env', ...command, 'history'), incident),
     );
   } finally {
     exporter.kill();
