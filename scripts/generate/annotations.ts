@@ -29,7 +29,7 @@ export interface CheckInfoSelector {
  * Returns a template that prints `found` for the series with a check's cause and next step. They
  * are in a separate series, so that a new cause does not create a new alert.
  */
-function queryCheckInfo(
+export function queryCheckInfo(
   { matchers, labels, isHeld, preferred }: CheckInfoSelector,
   found: string,
   otherwise = '',
@@ -50,22 +50,30 @@ function queryCheckInfo(
   ].join('\n');
 }
 
-/** Returns the template for the annotation `cause`, from the selected checks. */
-export const createShortCauseTemplate = (selector: CheckInfoSelector): string =>
-  queryCheckInfo(
-    selector,
-    `{{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,${MAX_CAUSE_LENGTH}}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}`,
-  );
+/** The template action that prints the first sentences of the cause in `.`. */
+export const SHORTEN_CAUSE = `{{ printf "%s. " . | reReplaceAll "^(.{1,${MAX_CAUSE_LENGTH}}[.]) .*" "$1" | reReplaceAll " $" "" }}`;
+
+/** The templates that print a cause. */
+export interface CauseTemplates {
+  /** For the annotation `cause`. */
+  readonly short: string;
+  /** For the description. It prints " Cause: " too, or nothing. */
+  readonly full: string;
+}
+
+interface CheckAnnotationOptions {
+  readonly states?: string;
+  readonly preferred?: string;
+  /** Creates the cause, if it is more than that of the selected series. */
+  readonly createCause?: (selector: CheckInfoSelector) => CauseTemplates;
+}
 
 /** Annotates an alert whose cause and next step come from the check with the same `labels`. */
 export function annotateFromCheck(
   { alert, summary, impact }: AlertTexts,
   checkId: string,
   labels: readonly string[],
-  {
-    states = 'firing',
-    preferred,
-  }: { readonly states?: string; readonly preferred?: string } = {},
+  { states = 'firing', preferred, createCause }: CheckAnnotationOptions = {},
 ): Rule['annotations'] {
   const selector = {
     matchers: `check='${checkId}', state=~'${states}'`,
@@ -73,14 +81,21 @@ export function annotateFromCheck(
     isHeld: true,
     preferred,
   };
+  const cause = createCause?.(selector);
+  const describeNextStep = (before: string): string =>
+    queryCheckInfo(
+      selector,
+      `${before} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}`,
+      ' Next step: corosync-exporter check',
+    );
   return {
     summary,
-    description: `${impact}\n${queryCheckInfo(
-      selector,
-      '{{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}',
-      ' Next step: corosync-exporter check',
-    )}`,
-    cause: createShortCauseTemplate(selector),
+    description: cause
+      ? `${impact}\n${cause.full}\n${describeNextStep('{{- "" }}')}`
+      : `${impact}\n${describeNextStep('{{- with .Labels.cause }} Cause: {{ . }}.{{ end }}')}`,
+    cause:
+      cause?.short ??
+      queryCheckInfo(selector, `{{- with .Labels.cause }}${SHORTEN_CAUSE}{{ end }}`),
     impact,
     next_step: queryCheckInfo(
       selector,
@@ -95,9 +110,11 @@ export function annotateFromCheck(
 export const annotate = (
   { alert, summary, impact }: AlertTexts,
   nextStep: string,
+  cause?: CauseTemplates,
 ): Rule['annotations'] => ({
   summary,
-  description: `${impact} Next step${nextStep.startsWith('on ') ? ',' : ':'} ${nextStep}`,
+  description: `${impact}${cause ? `\n${cause.full}` : ''} Next step${nextStep.startsWith('on ') ? ',' : ':'} ${nextStep}`,
+  ...(cause && { cause: cause.short }),
   impact,
   next_step: nextStep,
   runbook_url: getAlertReferenceUrl(alert),

@@ -4,12 +4,8 @@ import {
 } from '../../exporter/corosync/checks.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import {
-  annotate,
-  annotateFromCheck,
-  CLUSTER_PREFIX,
-  createShortCauseTemplate,
-} from './annotations.ts';
+import { annotate, annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
+import { createClusterCauseTemplates } from './cluster-cause.ts';
 import { dedent, MAX_SCRAPE_AGE, nest, type Rule } from './rule.ts';
 import {
   DEFAULT_JOB_TARGETS,
@@ -162,7 +158,11 @@ export const quorumRules: readonly Rule[] = [
       },
       NO_QUORUM.id,
       ['cluster'],
-      { states: QUORUM_CHECK_STATES, preferred: OWN_NETWORK_FAULT },
+      {
+        states: QUORUM_CHECK_STATES,
+        preferred: OWN_NETWORK_FAULT,
+        createCause: createClusterCauseTemplates,
+      },
     ),
   },
   {
@@ -305,20 +305,18 @@ export const reachabilityRules: readonly Rule[] = [
     expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nor ${nest(STARTING_CLUSTERS)}\n${overlapWithSuccessors('CorosyncSilent', 'CorosyncQuorumLost|CorosyncNodeMissing')}`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
-    annotations: {
-      ...annotate(
-        {
-          alert: 'CorosyncSilent',
-          summary: `${CLUSTER_PREFIX}no node reports a working Corosync`,
-          impact: 'The state of the cluster is unknown, so assume that quorum is lost.',
-        },
-        'on any node: corosync-exporter status',
+    annotations: annotate(
+      {
+        alert: 'CorosyncSilent',
+        summary: `${CLUSTER_PREFIX}no node reports a working Corosync`,
+        impact: 'The state of the cluster is unknown, so assume that quorum is lost.',
+      },
+      'on any node: corosync-exporter status',
+      createClusterCauseTemplates(
+        { matchers: "check='CorosyncDown'", labels: ['cluster'] },
+        { namesReporter: true },
       ),
-      cause: createShortCauseTemplate({
-        matchers: "check='CorosyncDown'",
-        labels: ['cluster'],
-      }),
-    },
+    ),
   },
   {
     comment:

@@ -8,11 +8,13 @@ import { outageScenarios } from './notifications/outages.ts';
 import { plannedWorkScenarios } from './notifications/planned-work.ts';
 import { runScenario } from './notifications/scenario.ts';
 import { shortLossScenarios } from './notifications/short-losses.ts';
+import { watchdogScenarios } from './notifications/watchdogs.ts';
 import { exitWithSummary, parseRunOptions, runScenarios } from './scheduler.ts';
 
 const options = parseRunOptions();
 const scenarios = [
   ...outageScenarios,
+  ...watchdogScenarios,
   ...shortLossScenarios,
   ...monitoringFaultScenarios,
   ...plannedWorkScenarios,

@@ -8,7 +8,7 @@ export function describeQuorumLossEffect(
 ): string {
   const node = state?.nodes.find(({ id }) => id === localId);
   const keepsGuests = node !== undefined && node.guestsUnderWatchdog === undefined;
-  return `/etc/pve is read-only, so guests cannot be started or changed${keepsGuests ? ', but they keep running' : ''}`;
+  return `/etc/pve is read-only, so guests cannot be started or changed${keepsGuests ? `, but those on ${node.name} keep running` : ''}`;
 }
 
 /** Points to the procedure that regains quorum without the missing nodes. Undefined if that is not the problem. */
