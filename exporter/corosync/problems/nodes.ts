@@ -65,7 +65,7 @@ export function* findUnresponsiveMembers(
   const timeoutSeconds = getFailureDetectionSeconds(state);
   const evidence = links.some(({ connected }) => connected)
     ? 'all links to it are down'
-    : "all links of this node are down, so the fault can also be in this node's network";
+    : 'all links of the reporting node are down, so the fault can also be in its own network';
   const cause = timeoutSeconds
     ? `${evidence}. Corosync removes an unresponsive node after about ${Math.ceil(timeoutSeconds)} s`
     : evidence;
