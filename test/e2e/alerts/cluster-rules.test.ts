@@ -272,9 +272,17 @@ function testCases(cases: readonly Case[]): void {
   ]);
 }
 
-test('each fault raises the right alerts at the right time, and no others', () => {
-  testCases(CASES.filter(({ alerts }) => !(NO_TARGETS in alerts)));
-});
+// One run of promtool for all cases can exceed a test's timeout on a busy machine.
+const BATCH_COUNT = 4;
+
+for (let batch = 0; batch < BATCH_COUNT; batch++)
+  test(`each fault raises the right alerts at the right time, and no others (${batch + 1} of ${BATCH_COUNT})`, () => {
+    testCases(
+      CASES.filter(
+        ({ alerts }, index) => index % BATCH_COUNT === batch && !(NO_TARGETS in alerts),
+      ),
+    );
+  });
 
 test('a cluster whose targets vanish keeps its alert', () => {
   testCases(CASES.filter(({ alerts }) => NO_TARGETS in alerts));
