@@ -38,15 +38,16 @@ export interface ClosableHistory {
 }
 
 /**
- * Replaces membership records with the events that follow from them. See "Reused node IDs" in
- * docs/design/event-history.md.
+ * Closes membership records: stores the events that follow from them, and deletes the records, so
+ * that a machine is not confused with an earlier one that had its node ID. "Closing records" in
+ * docs/design/event-history.md has an example for each way of closing.
  */
 export class RecordCloser {
   readonly #store: HistoryStore;
   readonly #membershipLog: MembershipLog;
   readonly #history: ClosableHistory;
   #removals: Removals = new Map();
-  /** Returns when a version of the records was first asked about, on the monotonic clock. */
+  /** Estimates when the records last changed: the monotonic time of the first call with this version. */
   readonly #getChangeTime = memoizeLast((_recordsVersion: number) => performance.now());
   /** The members in the last closed records, until the next ring with quorum. */
   #closedMemberIds: readonly number[] | undefined;
@@ -75,7 +76,7 @@ export class RecordCloser {
       );
   }
 
-  /** Closes the records if Corosync has started under another ID, or with other peers only. */
+  /** Closes all records if Corosync has started under another node ID, or with none of its former peers. */
   closeIfMoved(localNodeId: number, nodes: readonly Node[], startedAt: number): void {
     const { localRecords, recordedIds } = this.#store;
     const peers = nodes.filter(({ id }) => id !== localNodeId);
@@ -85,7 +86,8 @@ export class RecordCloser {
         peers.length > 0 &&
         peers.every(({ id }) => this.#removals.has(id) || !recordedIds.has(id)));
     if (!hasMoved) return;
-    // Under another name, this can be a clone of a machine that is still running.
+    // A crash is recorded only if the local name is unchanged. With a new name, this disk can be a
+    // clone of a machine that is still running.
     const name = this.#recordedLocalNode?.name;
     if (nodes.some((node) => node.id === localNodeId && node.name === name))
       this.#membershipLog.noteUncleanReboot(startedAt);
@@ -99,7 +101,7 @@ export class RecordCloser {
   closeIfDue(nodes: readonly Node[]): void {
     const running = this.#store.currentRecord;
     if (this.#removals.size === 0 || !running || running.corosyncStopped) return;
-    // The ring without a removed node can be recorded after the nodelist was read.
+    // The nodelist can change before the ring does. Wait until the removed node has left the ring.
     if (running.members.some((id) => !nodes.some((node) => node.id === id))) return;
     if (running.members.some((id) => this.#removals.has(id)))
       this.#closeUpToRemovals('the ID of a member has a new name or address', running);
@@ -127,7 +129,10 @@ export class RecordCloser {
     );
   }
 
-  /** Closes the records before a peer adds those of a successor that has come and gone unseen. */
+  /**
+   * Closes the records if a peer has sent records of a successor, the next machine with a removed
+   * ID. The local node has no ring with a successor that joined and left while it was away.
+   */
   closeIfSuccessorHasRecords(
     received: readonly MembershipRecord[],
     nodes: readonly Node[],
@@ -158,7 +163,10 @@ export class RecordCloser {
     this.#close('a node has joined with a reused ID', first ?? running);
   }
 
-  /** What has happened since the removals stays open, because its evidence can still arrive. */
+  /**
+   * Closes the records before the first quorate ring after the removals, or else before `running`.
+   * Later records stay open, because peers can still send evidence about them.
+   */
   #closeUpToRemovals(reason: string, running: MembershipRecord | undefined): void {
     this.#close(
       reason,
@@ -223,7 +231,7 @@ export class RecordCloser {
     if (isSameRing) return sequence;
     // No other node records a ring of one, so it can continue the old numbering.
     if (members.length === 1) return advanceRingSequenceForQuorumChange(last.position);
-    // Continuing the old numbering once closes the outages that are still open.
+    // Record this ring under the old numbering too, so that the old records show the nodes' return.
     const continued = getRingSequence(last.position) + 1;
     this.#membershipLog.append(localNodeId, { ...entry, sequence: continued });
     this.#close('the ring numbers have started again');

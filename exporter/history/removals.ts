@@ -1,4 +1,5 @@
-// What follows from the removal of a machine while the records about it are still open.
+// Dates the removal of a machine, and corrects the derived events until the records about that
+// machine are closed. See "Reused node IDs" in docs/design/event-history.md.
 
 import { findRejoinTime } from '../corosync/problems/departures.ts';
 import {
@@ -25,16 +26,16 @@ const NODELIST_DELAY_MS = 30_000;
 
 /** The end of a machine's use of a node ID. */
 export interface Removal {
-  /** When it was found, or an estimate if an earlier process has recorded it. */
+  /** When the exporter noticed the removal. An estimate if that was before its last restart. */
   readonly time: number;
-  /** The absence of the local node or its exporter during which it happened, if any. */
+  /** Set if the removal happened while the local node or its exporter was away. */
   readonly missedDuring?: LocalAbsence | undefined;
 }
 
 interface LocalAbsence {
   readonly since: number;
   readonly wasCleanStop: boolean;
-  /** The last ring with other nodes before it. */
+  /** The last ring that the local node shared with another node before the absence. */
   readonly lastRingId: string | undefined;
 }
 
@@ -73,7 +74,7 @@ function describeAbsence(
   };
 }
 
-/** Returns the absence after which an earlier process has found a removal. */
+/** For a removal that was noticed before the exporter's last restart, returns the local absence in which it happened. */
 function findEarlierAbsence(
   id: number,
   localRecords: readonly MembershipRecord[],
@@ -116,7 +117,8 @@ function estimateEarlierRemoval(
   const beforeRestart =
     next.memberNames?.[id] === undefined ? records[restartIndex - 1] : undefined;
   const { startedAt, durationMs } = beforeRestart ?? next;
-  // The node has no part in what ended that ring, which the peers can date a little earlier.
+  // Date the removal before the end of that ring, so that the node is not included in what ended
+  // it, such as a stop of the cluster. The margin is for peers that date that end a little earlier.
   return startedAt + Math.max(0, durationMs - CLOCK_SKEW_TOLERANCE_MS);
 }
 
@@ -158,9 +160,12 @@ export const endAbsencesOfRemovedNodes = (
   });
 
 /**
- * Drops the failures that no node has observed, from an absence of the local node in which it
- * missed a removal. The evidence of a clean shutdown may never arrive then: the removed machine
- * has it, or a peer that has closed its records.
+ * Drops the failures that are only presumed, if they fall into an absence of the local node during
+ * which a machine was removed. A removed machine is then listed as having left.
+ *
+ * For example, node1 is stopped, and then node3 is stopped and removed. node1 has no sign that
+ * node3 shut down cleanly, and may never get one: node3 does not return, and node2 may have closed
+ * its records.
  */
 export function dropPresumedFailures(
   derived: DerivedMembershipEvents,
@@ -193,7 +198,8 @@ export function dropPresumedFailures(
       return event;
     const { id, node } = event;
     if (!removals.has(node.id)) return [];
-    // A removed machine has left in any case. Only that tells its events from its successor's.
+    // Keep a departure for a removed machine. It separates that machine's events from those of the
+    // next one with its ID.
     const lastRing = derived.rings.filter(createRingHasMemberPredicate(node.id)).at(-1);
     const time = Math.min(event.time, lastRing?.lastSeenAt ?? Infinity);
     return { id, time, kind: 'membership', joined: [], left: [node] };
