@@ -1,5 +1,6 @@
 import { cutPower } from '../../lab/cluster-stack.ts';
 import { pollUntil } from '../../lab/processes.ts';
+import type { Release } from '../../lab/releases.ts';
 import {
   DELIVERY_SECONDS,
   expectDelivery,
@@ -95,10 +96,11 @@ function checkDeliveredTexts(
 const createSwitchFailure = (
   placement: string,
   armed: readonly number[],
+  release: Release = 'current',
 ): NotificationScenario => ({
   name: `watchdog: all Proxmox VE nodes lose quorum, with HA guests on ${placement}`,
   estimatedSeconds: 130,
-  setup: { proxmox: true },
+  setup: { proxmox: true, releases: ALL.map(() => release) },
   play: (cluster) =>
     withGuestsOn(cluster, armed, async () => {
       cluster.site.lab.partition([1], [2], [3]);
@@ -114,6 +116,7 @@ const createSwitchFailure = (
 export const watchdogScenarios: readonly NotificationScenario[] = [
   createSwitchFailure('the first node', [1]),
   createSwitchFailure('the other nodes', [2, 3]),
+  createSwitchFailure('the other nodes, and exporters of 1.1.0', [2, 3], '1.1.0'),
   createSwitchFailure('no node', []),
   {
     name: 'watchdog: Corosync crashes on all Proxmox VE nodes, with HA guests on the last two',
