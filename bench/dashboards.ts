@@ -25,6 +25,9 @@ import { describeOrigin, table } from './report.ts';
 const WEEK_SECONDS = 7 * 86_400;
 /** Prometheus refuses samples that are more than an hour older than its newest one. */
 const BATCH_SECONDS = 3600;
+/** Whole hours, with which all incidents fit into the week. */
+const INCIDENT_INTERVAL_SECONDS =
+  3600 * Math.floor(WEEK_SECONDS / 3600 / (INCIDENTS.length + 1));
 const VIEW: View = { cluster: 'cluster0', fromSeconds: 0, toSeconds: WEEK_SECONDS };
 
 const [revision, directory] = process.argv.slice(2);
@@ -44,7 +47,7 @@ const LATENCY_NOISE: Change = {
 function createModel(index: number): ClusterModel {
   const changes = INCIDENTS.flatMap((incident, i) =>
     index === 0 || index % INCIDENTS.length === i
-      ? delayChanges(incident.changes, 43_200 * (i + 1) + 600)
+      ? delayChanges(incident.changes, INCIDENT_INTERVAL_SECONDS * (i + 1) + 600)
       : [],
   );
   return {

@@ -16,7 +16,11 @@ import {
   yesNoMappings,
 } from './panel.ts';
 import { createProblemTable } from './problems.ts';
-import { classifyQuorumLosses, countRestarts } from './quorum-events.ts';
+import {
+  classifyQuorumLosses,
+  countRestarts,
+  selectLastingLosses,
+} from './quorum-events.ts';
 import {
   countEvents,
   countFirstEvents,
@@ -49,9 +53,10 @@ const currentNodeState = selectNodeState(
 const wasResponding = `(0 * ${countRestarts('cluster="$cluster",')} or ${readLowest('corosync_up')})`;
 const wasReachable = readLowest('up', `,${JOB_MATCHER}`);
 
-/** A starting Corosync has no quorum, so only a counted loss takes precedence over its restart. */
+/** A starting Corosync has no quorum, so only a counted or lasting loss takes precedence over its restart. */
 const worstNodeState = selectNodeState(
   `0 * (${classifyQuorumLosses('cluster="$cluster",')} == 1)`,
+  `0 * (${selectLastingLosses('cluster="$cluster",')})`,
   `2 + (${wasResponding} == 0)`,
   `${readLowest('corosync_quorum_quorate')} == 0`,
   `3 + (${wasReachable} == 0)`,

@@ -1,4 +1,5 @@
-import { readGrowth, selectRisen } from './step.ts';
+import { CorosyncNodeWithoutQuorum } from '../exporter/corosync/checks.ts';
+import { aggregateStep, readGrowth, selectRisen } from './step.ts';
 
 // What the counters reveal about a step, even if no scrape saw it. `matchers` selects the clusters,
 // and ends in a comma.
@@ -7,8 +8,19 @@ import { readGrowth, selectRisen } from './step.ts';
 export const countRestarts = (matchers = ''): string =>
   `max without (library) ${readGrowth(`corosync_library_connects_total{${matchers}library="quorum"}`)}`;
 
-/** Returns the nodes that have lost quorum in a step: 0 if restarts of Corosync explain that, else 1. */
+/** Selects the nodes that a scrape in a step saw without quorum for longer than a start of Corosync takes. */
+export const selectLastingLosses = (matchers = ''): string =>
+  `${aggregateStep('max', `corosync_quorum_lost_seconds{${matchers}}`)} > ${CorosyncNodeWithoutQuorum.forSeconds}`;
+
+/**
+ * Returns the nodes that have lost quorum in a step: 0 if restarts of Corosync explain that, else 1.
+ *
+ * Corosync starts without quorum, so a restart counts as a loss, but only if the node had quorum.
+ * A real loss that the operator ends with a restart therefore has the same counts as a planned
+ * restart, and only its duration tells them apart.
+ */
 export function classifyQuorumLosses(matchers = ''): string {
   const losses = `corosync_quorum_transitions_total{${matchers}to="inquorate"}`;
-  return `(max without (to) ${readGrowth(losses)} > bool ${countRestarts(matchers)}\nor group without (to) ${selectRisen(losses)})`;
+  const explained = `${countRestarts(matchers)}\n- max without (to) ${readGrowth(losses)} >= 0`;
+  return `(0 * (${explained})\nunless ${selectLastingLosses(matchers)}\nor group without (to) ${selectRisen(losses)})`;
 }

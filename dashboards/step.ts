@@ -7,6 +7,9 @@
 //
 // The operands of `or` must have the same labels and no metric name. Otherwise, Grafana gets two
 // rows for one object, and VictoriaMetrics can take the value of the wrong operand.
+//
+// Never compare two vectors with `bool` or `!=`. In VictoriaMetrics, these return a value in a step
+// in which the right operand has none. Compare their difference with 0 instead.
 
 type Aggregation = 'min' | 'max' | 'avg' | 'count' | 'last';
 
@@ -40,8 +43,7 @@ const readBeforeStep = (selector: string): string =>
 /**
  * Selects the counters that have counted something in a step, also after a reset. `rate()` compares
  * the samples within the step, and the other operand compares them with the preceding one. In
- * VictoriaMetrics, `increase()` would count from zero after a gap, `rate()` can widen a short step,
- * and `!=` holds for a missing value.
+ * VictoriaMetrics, `increase()` would count from zero after a gap, and `rate()` can widen a short step.
  */
 export const selectRisen = (counter: string): string =>
   `(${[

@@ -10,7 +10,10 @@ export interface Change {
   readonly fromSeconds: number;
   readonly toSeconds: number;
   /** Returns the new value, or undefined if the series is missing. */
-  readonly apply: (value: number | undefined) => number | undefined;
+  readonly apply: (
+    value: number | undefined,
+    elapsedSeconds: number,
+  ) => number | undefined;
 }
 
 /** A cluster with two links, whose services run on node1. */
@@ -39,6 +42,7 @@ function* listCorosyncSeries(
     up: 1,
     corosync_up: 1,
     corosync_quorum_quorate: 1,
+    corosync_quorum_lost_seconds: 0,
     corosync_membership_members: ids.length,
     corosync_membership_representative_node_id: 1,
     corosync_votequorum_total_votes: ids.length,
@@ -181,7 +185,8 @@ function takeSamples(
   for (const time of times) {
     let value = healthy;
     for (const { fromSeconds, toSeconds, apply } of changes)
-      if (fromSeconds <= time && time < toSeconds) value = apply(value);
+      if (fromSeconds <= time && time < toSeconds)
+        value = apply(value, time - fromSeconds);
     if (value !== undefined || existed) samples.push([1000 * time, value ?? 'stale']);
     existed = value !== undefined;
   }

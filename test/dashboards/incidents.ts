@@ -61,11 +61,30 @@ const LOST_QUORUM = 'Nodes with quorum / cluster: one or more lost quorum';
 const NOT_ALL_NODES = 'Nodes with quorum / cluster: not all nodes';
 const ONE_NODE_AWAY = /^Nodes with quorum.*: (66.7|not all nodes)$/;
 
+/** Sets the gauges of nodes that run without quorum. */
+const withholdQuorum = (node: string, seconds: number): Change[] => [
+  set(`^${node} corosync_quorum_quorate`, 0, seconds),
+  {
+    ...set(`^${node} corosync_quorum_lost_seconds`, 0, seconds),
+    apply: (_, elapsedSeconds) => elapsedSeconds,
+  },
+];
+
+export const loseQuorum = (node: string, seconds: number): Change[] => [
+  ...withholdQuorum(node, seconds),
+  count(`^${node} .*quorum_transitions`),
+];
+
+/** A restart of a Corosync that has no quorum counts no further loss. */
+export const restartWithoutQuorum = (node: string, atSeconds: number): Change =>
+  count(`^${node} .*connects_total`, atSeconds);
+
 const stallSwitch = (seconds: number): Change[] => [
-  set('quorum_quorate|link_connected', 0, seconds),
+  ...loseQuorum('node.', seconds),
+  set('link_connected', 0, seconds),
   set('membership_members|total_votes', 1, seconds),
   set('^(node.) corosync_membership_member (?!\\1)', 0, seconds),
-  count('quorum_transitions|link_downs'),
+  count('link_downs'),
   count('^(node.) .*joins_total (?!\\1)', seconds),
 ];
 
@@ -76,7 +95,7 @@ const restartCorosync = (node: string, seconds: number): Change[] => [
   count(`link_downs_total ${node}`),
   count(`joins_total ${node}|^${node} .*(transitions|connects)_total`, seconds),
   omit(
-    `^${node} (corosync_(quorum_quorate|membership_(mem|rep)|vote|link)|pacemaker)`,
+    `^${node} (corosync_(quorum_(quorate|lost)|membership_(mem|rep)|vote|link)|pacemaker)`,
     seconds,
   ),
   set(`^${node} (corosync|pacemaker)_up`, 0, seconds),
@@ -86,8 +105,12 @@ const RESTART_OF_EXPORTERS: readonly Change[] = [
   reset('library_connects', 1),
   reset('call_errors', undefined),
 ];
-const restartInTurn = (seconds: number): Change[] =>
-  NODES.flatMap((node, i) => delayChanges(restartCorosync(node, seconds), 180 * i));
+/** Each Corosync is down for `seconds`, and then runs without quorum for `joinSeconds`. */
+export const restartInTurn = (seconds: number, joinSeconds = 0): Change[] =>
+  NODES.flatMap((node, i) => [
+    ...delayChanges(restartCorosync(node, seconds), 180 * i),
+    ...delayChanges(withholdQuorum(node, joinSeconds), 180 * i + seconds),
+  ]);
 const ROLLING_RESTART_MARKS: readonly string[] = [
   ...onAllNodes('Node history', 'Corosync is down'),
   ...onAllNodes('Corosync is responding', 'no'),
@@ -97,6 +120,7 @@ const ROLLING_RESTART_MARKS: readonly string[] = [
   'Partition / node1: down or unreachable',
 ];
 const NEW_REPRESENTATIVE = /^Partition \/ node[23]: (2|down or unreachable)$/;
+const RESTARTED_NODE = /: (Corosync is down|down or unreachable)$/;
 
 export const INCIDENTS: readonly Incident[] = [
   {
@@ -137,6 +161,32 @@ export const INCIDENTS: readonly Incident[] = [
     changes: [...RESTART_OF_EXPORTERS, ...delayChanges(restartInTurn(0), 120)],
     shows: ROLLING_RESTART_MARKS,
     mayShow: [NEW_REPRESENTATIVE],
+  },
+  {
+    name: 'a loss of quorum for 8 s, and a rolling restart after it',
+    seconds: 660,
+    changes: [...stallSwitch(8), ...delayChanges(restartInTurn(0), 300)],
+    shows: [
+      ...onAllNodes('Node history', 'no quorum'),
+      ...onAllNodes('Corosync is responding', 'no'),
+      ...LINKS_DOWN,
+      LOST_QUORUM,
+    ],
+    mayShow: [/^(Member history|Votes|Nodes with quorum) /, RESTARTED_NODE],
+  },
+  {
+    name: 'a split for 150 s, which a restart of Corosync ends',
+    seconds: 150,
+    changes: [...stallSwitch(150), restartWithoutQuorum('node.', 150)],
+    shows: [
+      ...onAllNodes('Node history', 'no quorum'),
+      ...onAllNodes('Corosync is responding', 'no'),
+      ...onAllNodes('Member history', '1'),
+      ...onAllNodes('Votes', '1'),
+      ...LINKS_DOWN,
+      LOST_QUORUM,
+    ],
+    mayShow: [/^Nodes with quorum /, RESTARTED_NODE],
   },
   {
     name: 'an isolated node, which takes the others for unclean',
