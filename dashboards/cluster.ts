@@ -64,12 +64,12 @@ const worstNodeState = selectNodeState(
   `4 * ${readLowest('corosync_up')}`,
 );
 
-const mapNodeStates = (downColor: string): ValueMappings => ({
+const mapNodeStates = (downColor: string, unreachableColor: string): ValueMappings => ({
   0: ['no quorum', 'red'],
   1: ['has quorum', NEUTRAL_COLOR],
   2: ['Corosync is down', downColor],
-  3: ['unreachable', downColor],
-  4: ['quorum unknown', NEUTRAL_COLOR],
+  3: ['unreachable', unreachableColor],
+  4: ['quorum unknown', 'blue'],
 });
 
 const largestPartition = `max(${selectInCluster('corosync_membership_members')})`;
@@ -221,8 +221,8 @@ export const clusterDashboard = createDashboard(
         'Whether each node has quorum, and otherwise whether Corosync and the exporter respond.',
       queries: { '{{instance}}': currentNodeState },
       width: 8,
-      height: 6,
-      mappings: mapNodeStates('red'),
+      height: 7,
+      mappings: mapNodeStates('red', 'red'),
       text: 'value_and_name',
     }),
     createPanel({
@@ -232,9 +232,9 @@ export const clusterDashboard = createDashboard(
         'The worst state of each node in each step, including a loss of quorum between two scrapes.',
       queries: { '{{instance}}': worstNodeState },
       width: 16,
-      height: 6,
+      height: 7,
       // In red, a rolling restart within one step would look like a loss of quorum.
-      mappings: mapNodeStates('orange'),
+      mappings: mapNodeStates('orange', 'yellow'),
     }),
     createProblemTable('cluster="$cluster",'),
     createPanel({
@@ -283,6 +283,7 @@ export const clusterDashboard = createDashboard(
           '{{instance}}': partitions,
         },
         color: DARK_GREY,
+        hasLegend: false,
         mappings: {
           0: ['down or unreachable', 'orange'],
           1: ['1', NEUTRAL_COLOR],
@@ -378,6 +379,7 @@ export const clusterDashboard = createDashboard(
         },
         width: 24,
         height: 10,
+        hasLegend: false,
         mappings: { 0: ['0', 'red'] },
       }),
     ],

@@ -60,6 +60,8 @@ export interface PanelOptions {
   readonly emptyIf?: string;
   /** The color of the values in a state-timeline that have no mapping. */
   readonly color?: string;
+  /** Whether a state-timeline has a legend. One that shows names or numbers has no color for each. */
+  readonly hasLegend?: boolean;
   /** Whether a graph omits its zeros. It then needs points, because a single value draws no line. */
   readonly isSparse?: boolean;
   readonly thresholds?: readonly Threshold[];
@@ -109,7 +111,6 @@ const panelOptions = {
   'state-timeline': {
     showValue: 'auto',
     rowHeight: 0.8,
-    legend: { showLegend: false, displayMode: 'list', placement: 'bottom' },
     tooltip: { mode: 'single' },
   },
   table: { showHeader: true, cellHeight: 'sm' },
@@ -156,6 +157,7 @@ export function createPanel({
   text = 'value',
   empty = type === 'stat' ? 'unknown' : undefined,
   emptyIf,
+  hasLegend = true,
   isSparse,
   color = NEUTRAL_COLOR,
   thresholds = [{ color: NEUTRAL_COLOR, value: null }],
@@ -169,6 +171,8 @@ export function createPanel({
   const isTimeline = type === 'state-timeline';
   const hasEmptyRow = isTimeline && !states;
   const isOverTime = isTimeline || type === 'timeseries';
+  // The timelines without a legend use the greys for their values.
+  const noDataColor = hasLegend ? DARK_GREY : EMPTY_COLOR;
   const targets = Object.entries(
     hasEmptyRow ? fillEmptySteps(queries, emptyIf) : queries,
   ).map(([legendFormat, expr], i) => ({
@@ -192,6 +196,9 @@ export function createPanel({
     options: {
       ...panelOptions[type],
       ...(type === 'stat' && { textMode: text }),
+      ...(isTimeline && {
+        legend: { showLegend: hasLegend, displayMode: 'list', placement: 'bottom' },
+      }),
       ...(sortBy && { sortBy }),
     },
     fieldConfig: {
@@ -210,7 +217,7 @@ export function createPanel({
         mappings: toValueMappings({
           ...mappings,
           // Older releases of VictoriaMetrics put the values of the empty row into the gaps of the others.
-          ...(hasEmptyRow && mapEmptySteps(' ')),
+          ...(hasEmptyRow && mapEmptySteps(' ', noDataColor)),
         }),
         custom: {
           ...fieldOptions[type],
@@ -222,7 +229,7 @@ export function createPanel({
       overrides: hasEmptyRow
         ? [
             createColumn(EMPTY_ROW, EMPTY_ROW, {
-              mappings: toValueMappings(mapEmptySteps(empty ?? NO_DATA)),
+              mappings: toValueMappings(mapEmptySteps(empty ?? NO_DATA, noDataColor)),
             }),
           ]
         : (columns ?? []),
@@ -237,9 +244,9 @@ export const EMPTY_ROW = 'all';
 const EMPTY_COLOR = 'transparent';
 
 /** Names the steps without any series: -1 with evidence that there is nothing to show, and -2 without. */
-const mapEmptySteps = (text: string): ValueMappings => ({
-  '-1': [text, EMPTY_COLOR],
-  '-2': [NO_DATA, EMPTY_COLOR],
+const mapEmptySteps = (text: string, noDataColor: string): ValueMappings => ({
+  '-1': [text, text === NO_DATA ? noDataColor : EMPTY_COLOR],
+  '-2': [NO_DATA, noDataColor],
 });
 
 /**

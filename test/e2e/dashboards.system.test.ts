@@ -236,7 +236,7 @@ test('the first row of the cluster dashboard shows a lost quorum, the offline no
   const values = Object.fromEntries(
     series.map((each) => [each.series, Number(each.values)]),
   );
-  expectOverview(1, 5, values, { lab: linksDown });
+  expectOverview('Clusters', 5, values, { lab: linksDown });
 });
 
 test('link quality is poor while a link check fails, and unknown without measurements', () => {
@@ -312,7 +312,7 @@ test('the placement panel ignores a node without quorum', async () => {
 
 /** Asserts the value that a query of the overview has for each cluster. */
 function expectOverview(
-  panel: number,
+  title: string,
   query: number,
   series: Readonly<Record<string, number>>,
   values: object,
@@ -320,8 +320,9 @@ function expectOverview(
   const { panels } = JSON.parse(
     readFileSync('dashboards/corosync-clusters.json', 'utf8'),
   );
-  const expr = panels[panel].targets[query].expr
-    .replaceAll('$job', 'ha')
+  const expr = panels
+    .find((panel) => panel.title === title)
+    .targets[query].expr.replaceAll('$job', 'ha')
     .replaceAll('$__interval', '15s');
   const input_series = Object.entries(series).map(([series, value]) => ({
     series,
@@ -356,8 +357,8 @@ test('the overview shows clusters that are down, and a timeline only of clusters
     [node('corosync_quorum_quorate', 'half', 1)]: 0,
     ...healthy('whole'),
   };
-  expectOverview(1, 2, series, { dead: 0, stopped: 0, half: 1, whole: 2 });
-  expectOverview(2, 0, series, { dead: 0, stopped: 0, half: 0.5 });
+  expectOverview('Clusters', 2, series, { dead: 0, stopped: 0, half: 1, whole: 2 });
+  expectOverview('Nodes with quorum', 0, series, { dead: 0, stopped: 0, half: 0.5 });
 });
 
 test('the overview shows the worst alert of each cluster', () => {
@@ -371,5 +372,5 @@ test('the overview shows the worst alert of each cluster', () => {
     [alert('ProxmoxGuestDown', 'guests', 'warning')]: 1,
     [alert('DiskFull', 'other', 'critical')]: 1,
   };
-  expectOverview(1, 0, series, { lost: 2, late: 1, guests: 1 });
+  expectOverview('Clusters', 0, series, { lost: 2, late: 1, guests: 1 });
 });
