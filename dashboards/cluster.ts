@@ -375,7 +375,7 @@ export const clusterDashboard = createDashboard(
         description:
           'Processes in each process group, such as those of Pacemaker and Proxmox.',
         queries: {
-          '{{group}} on {{node}}': `min by (group, node) ${readLowest('corosync_cpg_group_members')}`,
+          '{{group}} on {{node}}': `min by (group, node) (${readLowest('corosync_cpg_group_members')})`,
         },
         width: 24,
         height: 10,

@@ -32,8 +32,8 @@ const joinStates = (...states: readonly string[]): string =>
 
 const selectCondition = (name: State): string =>
   selectInCluster('pacemaker_resource_condition', `,condition="${name}"`);
-const readCondition = (name: State): string =>
-  toState(name, `${readStep('max', selectCondition(name))} == 1`);
+const selectConditions = (names: readonly State[]): string =>
+  selectInCluster('pacemaker_resource_condition', `,condition=~"${names.join('|')}"`);
 
 /** Where a resource ran. After a move, that is the new node, so a move there and back is visible. */
 const readNodes = (running: string): string =>
@@ -64,12 +64,23 @@ const unready = `(${aggregateStep('min', ready)} == 0 and on (instance) ${aggreg
 or ${ready} == 0 and on (instance) ${quorate} == 1)
 and on (instance, resource, node) ${readStep('max', running)}`;
 
+const disabled = toState(
+  'disabled',
+  `${readStep('max', selectCondition('disabled'))} == 1`,
+);
 /** A disabled resource keeps running while it is unmanaged. */
-const stopped = `${readCondition('disabled')} unless on (instance, resource) ${instances} > 0`;
+const stopped = `${disabled} unless on (instance, resource) ${instances} > 0`;
 
 const faults: readonly State[] = ['starting', 'down', 'duplicate', 'blocked'];
+const faultPrecedence = faults
+  .map((name) => setLabel('state', name, `vector(${PRECEDENCE.indexOf(name)})`))
+  .join(' or ');
+/** One selector reads all faults. Each selector repeats the cluster's name, and VictoriaMetrics limits a query's length. */
+const faultStates = `group by (instance, resource, state) (${setLabel('state', '$1', `${readStep('max', selectConditions(faults))} == 1`, 'condition')})
+* on (state) group_left () (${faultPrecedence})`;
+
 const resourceStates = joinStates(
-  `${joinStates(...faults.map(readCondition), stopped)} and ${trustedNodesInStep}`,
+  `${joinStates(faultStates, stopped)} and ${trustedNodesInStep}`,
   toState('cloned', clones, '$1 nodes'),
   toState('unready', unready, '$1 only'),
   // Several nodes would report a move at different times, which looks like several moves.
@@ -85,10 +96,7 @@ const guestStates = joinStates(
   readNodes(guestRunning),
 );
 
-const conditions = selectInCluster(
-  'pacemaker_resource_condition',
-  `,condition=~"${[...faults, 'disabled'].join('|')}"`,
-);
+const conditions = selectConditions([...faults, 'disabled']);
 const reportedServices = `(${readStep('max', running)} or ${readStep('max', conditions)} == 1) and ${mostTrustedNodeInStep}
 or ${readStep('max', guestRunning)}`;
 

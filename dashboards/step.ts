@@ -24,9 +24,15 @@ const MAX_GAP_SECONDS = 3600;
 export const aggregateStep = (aggregation: Aggregation, selector: string): string =>
   `${aggregation}_over_time(${selector}${STEP})`;
 
-/** Returns the minimum, maximum or average of a gauge in a step, or else its value before it. */
-export const readStep = (aggregation: 'min' | 'max' | 'avg', gauge: string): string =>
-  `(max without () (${aggregateStep(aggregation, gauge)} or ${gauge}))`;
+/**
+ * Returns the minimum, maximum or average of a gauge in a step, or else its value before it.
+ * `grouping`, such as "by (instance)", merges series into their highest result.
+ */
+export const readStep = (
+  aggregation: 'min' | 'max' | 'avg',
+  gauge: string,
+  grouping = 'without ()',
+): string => `max ${grouping} (${aggregateStep(aggregation, gauge)} or ${gauge})`;
 
 /** Returns the minimum or maximum of a gauge in all steps. It is the same at each of them. */
 export function readRange(aggregation: 'min' | 'max', gauge: string): string {

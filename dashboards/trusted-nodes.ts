@@ -11,9 +11,8 @@ const dc = selectInCluster('pacemaker_node_condition', ',condition="dc"');
 export const trustedNode = `on (instance) topk(1, ${quorate} + on (instance) max by (instance) (${dc}))`;
 
 /** The share of a step's scrapes in which a gauge of each node was 1. */
-const readShare = (gauge: string): string =>
-  `max by (instance) ${readStep('avg', gauge)}`;
-const dcShare = `sum by (instance) ${readStep('avg', dc)}`;
+const readShare = (gauge: string): string => readStep('avg', gauge, 'by (instance)');
+const dcShare = `sum by (instance) (${readStep('avg', dc)})`;
 const quorateShare = readShare(quorate);
 
 /** The share of a step's scrapes in which the exporter and Corosync of each node responded. */
