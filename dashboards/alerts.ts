@@ -1,4 +1,5 @@
 import { createPanel, type Panel, selectInCluster, setLabel } from './panel.ts';
+import { describeQuery, joinAlternatives } from './query-comments.ts';
 import { readStep } from './step.ts';
 
 /** Matches the series in ALERTS of our firing alerts about a cluster. */
@@ -21,7 +22,16 @@ export const alertTimeline: Panel = createPanel({
     'The alerts that fired, in Prometheus or in an exporter. Alerts about the whole cluster need the alert rules.',
   empty: 'no alert fired',
   queries: {
-    '{{alertname}}': `2 * ${selectFired(',severity="critical"')}\nor ${selectFired()}`,
+    '{{alertname}}': describeQuery(
+      'the severity of each alert that fired in a step',
+      joinAlternatives(
+        [
+          '2: critical, in Prometheus or in an exporter.',
+          `2 * ${selectFired(',severity="critical"')}`,
+        ],
+        ['1: any other severity.', selectFired()],
+      ),
+    ),
   },
   width: 16,
   height: 7,

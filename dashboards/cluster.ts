@@ -1,4 +1,5 @@
 import * as checks from '../exporter/collectors/links/checks.ts';
+import { nest } from '../scripts/generate/rule.ts';
 import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';
 import { alertTimeline } from './alerts.ts';
 import { createDashboard } from './dashboard.ts';
@@ -16,6 +17,12 @@ import {
   yesNoMappings,
 } from './panel.ts';
 import { createProblemTable } from './problems.ts';
+import {
+  describeQuery,
+  joinAlternatives,
+  type NamedOperand,
+  type Query,
+} from './query-comments.ts';
 import {
   classifyQuorumLosses,
   countRestarts,
@@ -39,14 +46,21 @@ const readHighest = (metric: string, labels = ''): string =>
   readStep('max', selectInCluster(metric, labels));
 
 /** Returns the value of the first expression that has one for a node. */
-const selectNodeState = (...states: readonly string[]): string =>
-  states.map((state) => `max by (instance) (${state})`).join('\nor ');
+const selectNodeState = (...states: readonly NamedOperand[]): string =>
+  joinAlternatives(
+    ...states.map(
+      ([comment, state]): NamedOperand => [comment, `max by (instance) (${state})`],
+    ),
+  );
 
 const currentNodeState = selectNodeState(
-  selectInCluster('corosync_quorum_quorate'),
-  `2 + (${selectInCluster('corosync_up')} == 0)`,
-  `3 + (${selectInCluster('up', `,${JOB_MATCHER}`)} == 0)`,
-  `4 * ${selectInCluster('corosync_up')}`,
+  ['1 with quorum, 0 without.', selectInCluster('corosync_quorum_quorate')],
+  ['2: Corosync is down.', `2 + (${selectInCluster('corosync_up')} == 0)`],
+  [
+    '3: the exporter is unreachable.',
+    `3 + (${selectInCluster('up', `,${JOB_MATCHER}`)} == 0)`,
+  ],
+  ['4: quorum is unknown.', `4 * ${selectInCluster('corosync_up')}`],
 );
 
 /** 0 if Corosync did not respond, or was restarted, at some time in a step. */
@@ -54,14 +68,29 @@ const wasResponding = `(0 * ${countRestarts('cluster="$cluster",')} or ${readLow
 const wasReachable = readLowest('up', `,${JOB_MATCHER}`);
 
 /** A starting Corosync has no quorum, so only a counted or lasting loss takes precedence over its restart. */
-const worstNodeState = selectNodeState(
-  `0 * (${classifyQuorumLosses('cluster="$cluster",')} == 1)`,
-  `0 * (${selectLastingLosses('cluster="$cluster",')})`,
-  `2 + (${wasResponding} == 0)`,
-  `${readLowest('corosync_quorum_quorate')} == 0`,
-  `3 + (${wasReachable} == 0)`,
-  readLowest('corosync_quorum_quorate'),
-  `4 * ${readLowest('corosync_up')}`,
+const worstNodeState = describeQuery(
+  'the worst state of each node in a step: the first of these that applies',
+  selectNodeState(
+    [
+      '0: the node counted a loss of quorum that no restart explains.',
+      `0 * (${classifyQuorumLosses('cluster="$cluster",')} == 1)`,
+    ],
+    [
+      '0: it had no quorum for longer than a start takes.',
+      `0 * (${selectLastingLosses('cluster="$cluster",')})`,
+    ],
+    ['2: Corosync was restarted, or did not respond.', `2 + (${wasResponding} == 0)`],
+    [
+      '0: a scrape saw the node without quorum.',
+      `${readLowest('corosync_quorum_quorate')} == 0`,
+    ],
+    ['3: a scrape failed.', `3 + (${wasReachable} == 0)`],
+    ['1: the node had quorum.', readLowest('corosync_quorum_quorate')],
+    [
+      '4: Corosync responded, but quorum is unknown.',
+      `4 * ${readLowest('corosync_up')}`,
+    ],
+  ),
 );
 
 const mapNodeStates = (downColor: string, unreachableColor: string): ValueMappings => ({
@@ -76,33 +105,75 @@ const largestPartition = `max(${selectInCluster('corosync_membership_members')})
 
 /** Peers that left and returned within a step. The counters do not say how many were away at once. */
 const returnedPeers = `(${selectRisen(selectInCluster('corosync_membership_node_joins_total'))} unless ${selectInCluster('corosync_membership_member')} == 0)`;
-const fewestMembers = [
-  `${readHighest('corosync_membership_members')} - 1 > 0 < ${readLowest('corosync_membership_members')} and on (instance) ${returnedPeers}`,
-  readLowest('corosync_membership_members'),
-].join('\nor ');
+const fewestMembers = describeQuery(
+  'the fewest members that each node had in a step',
+  joinAlternatives(
+    [
+      'One less than the scrapes saw, if a peer left and returned between them.',
+      `${readHighest('corosync_membership_members')} - 1 > 0 < ${readLowest('corosync_membership_members')} and on (instance) ${returnedPeers}`,
+    ],
+    [
+      'Otherwise, the fewest that a scrape saw.',
+      readLowest('corosync_membership_members'),
+    ],
+  ),
+);
 
 /**
  * The representative is the lowest node ID of a partition, so a split raises it on one side. So does
  * a restart of that node, which must not look like a partition of its own, and gets the value 0.
  */
 const REPRESENTATIVE = 'corosync_membership_representative_node_id';
-const partitions = [
-  `0 * (${readHighest(REPRESENTATIVE)} == ${readLowest(REPRESENTATIVE)}) and (${wasResponding} == 0 or ${wasReachable} == 0)`,
-  readHighest(REPRESENTATIVE),
-].join('\nor ');
+const partitions = describeQuery(
+  'the partition of each node in a step, as the node ID of its representative',
+  joinAlternatives(
+    [
+      '0: the node was down or unreachable, and reported only one representative.',
+      `0 * (${readHighest(REPRESENTATIVE)} == ${readLowest(REPRESENTATIVE)}) and (${wasResponding} == 0 or ${wasReachable} == 0)`,
+    ],
+    ['Otherwise, the highest representative.', readHighest(REPRESENTATIVE)],
+  ),
+);
 
 const linkConnected = selectInCluster('corosync_link_connected');
 const linkDowns = selectInCluster('corosync_link_downs_total');
-const linksThatWereDown = [
-  `0 * ${selectRisen(linkDowns)}`,
-  `${readStep('min', linkConnected)} and (${readRange('min', linkConnected)} == 0 or ${selectRisenInRange(linkDowns)})`,
-].join('\nor ');
+const linksThatWereDown = describeQuery(
+  '0 if a link was down in a step, else 1, for the links that were down in the time range',
+  nest(
+    joinAlternatives(
+      [
+        'The link went down, if only between two scrapes.',
+        `0 * ${selectRisen(linkDowns)}`,
+      ],
+      [
+        'Otherwise, its worst scraped state, if it was down at any time in the range.',
+        `${readStep('min', linkConnected)} and (${readRange('min', linkConnected)} == 0 or ${selectRisenInRange(linkDowns)})`,
+      ],
+    ),
+  ),
+);
+
+const queryEvents = (metric: string): Query =>
+  describeQuery(
+    `by how much ${metric} has grown in a step`,
+    countEvents(selectInCluster(metric)),
+  );
 
 /** Returns the errors in a step. The counter of most kinds of error appears with the first one. */
-function countErrors(metric: string): string {
+function countErrors(metric: string): Query {
   const counter = selectInCluster(metric);
   const startTime = selectInCluster('process_start_time_seconds', `,${JOB_MATCHER}`);
-  return `(${countFirstEvents(counter, startTime)}\nor ${countEvents(counter)}) > 0`;
+  const errors = joinAlternatives(
+    [
+      'A counter that appeared in the step, with its first error.',
+      countFirstEvents(counter, startTime),
+    ],
+    ['A counter that existed before.', nest(countEvents(counter))],
+  );
+  return describeQuery(
+    'the number of errors in a step, if there were any',
+    `${nest(errors)} > 0`,
+  );
 }
 
 const LINK_QUALITY_CHECKS = [
@@ -122,8 +193,30 @@ function selectWorstLinks(metric: string, worst: 'max' | 'min'): string {
   const values = readRange(worst, series);
   const working = `${linkConnected} @ end() == 1`;
   // The links that are down have their own six places, or they would displace all that still work.
-  return `${readStep(worst, series)} and (${select}(6, ${values} and ${working}) or ${select}(6, ${values} unless ${working}))`;
+  return `${readStep(worst, series)} and ${nest(
+    joinAlternatives(
+      [
+        'The 6 worst links that work at the end of the time range.',
+        `${select}(6, ${values} and ${working})`,
+      ],
+      ['The 6 worst of the other links.', `${select}(6, ${values} unless ${working})`],
+    ),
+  )}`;
 }
+
+const worstLatencies = describeQuery(
+  'the highest latency in a step, for the worst links of the time range',
+  joinAlternatives(
+    [
+      'The recent latency.',
+      selectWorstLinks('corosync_link_recent_latency_seconds', 'max'),
+    ],
+    [
+      'The long-term average, only for exporters before 0.7.0.',
+      `${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${readHighest('corosync_exporter_collector_success', ',collector="corosync"')}`,
+    ],
+  ),
+);
 
 /** The dashboard of one cluster: quorum, problems, nodes and links. */
 export const clusterDashboard = createDashboard(
@@ -137,7 +230,10 @@ export const clusterDashboard = createDashboard(
       description:
         'Whether any reachable node has quorum. That is unknown if several clusters share the label cluster.',
       queries: {
-        quorate: `2 * group(${selectAmbiguousClusters('cluster="$cluster",')}) or max(${selectInCluster('corosync_quorum_quorate')})`,
+        quorate: describeQuery(
+          '2 if several clusters share the label, else 1 if any node has quorum, else 0',
+          `2 * group(${selectAmbiguousClusters('cluster="$cluster",')}) or max(${selectInCluster('corosync_quorum_quorate')})`,
+        ),
       },
       width: 4,
       height: 3,
@@ -254,7 +350,7 @@ export const clusterDashboard = createDashboard(
       description:
         'The longest recent round trip in each step. Exporters before 0.7.0 report only a long-term average.',
       queries: {
-        [LINK_LEGEND]: `${selectWorstLinks('corosync_link_recent_latency_seconds', 'max')} or ${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${readHighest('corosync_exporter_collector_success', ',collector="corosync"')}`,
+        [LINK_LEGEND]: worstLatencies,
       },
       width: 12,
       height: 8,
@@ -265,7 +361,10 @@ export const clusterDashboard = createDashboard(
       title: 'Packet loss of the 6 worst working links, and 6 failed ones',
       description: 'The share of unanswered pings within ten minutes.',
       queries: {
-        [LINK_LEGEND]: selectWorstLinks('corosync_link_recent_loss_ratio', 'max'),
+        [LINK_LEGEND]: describeQuery(
+          'the highest packet loss in a step, for the worst links of the time range',
+          selectWorstLinks('corosync_link_recent_loss_ratio', 'max'),
+        ),
       },
       width: 12,
       height: 8,
@@ -307,7 +406,12 @@ export const clusterDashboard = createDashboard(
         title: 'MTU of the 6 worst working links, and 6 failed ones',
         description:
           'The largest payload that knet can send. It is the path MTU less all headers.',
-        queries: { [LINK_LEGEND]: selectWorstLinks('corosync_link_mtu_bytes', 'min') },
+        queries: {
+          [LINK_LEGEND]: describeQuery(
+            'the smallest MTU in a step, for the worst links of the time range',
+            selectWorstLinks('corosync_link_mtu_bytes', 'min'),
+          ),
+        },
         width: 12,
         height: 10,
         unit: 'none',
@@ -332,14 +436,12 @@ export const clusterDashboard = createDashboard(
         description:
           'Token losses, retransmitted messages and consensus timeouts in each step.',
         queries: {
-          '{{instance}}: token losses': countEvents(
-            selectInCluster('corosync_totem_token_losses_total'),
+          '{{instance}}: token losses': queryEvents(
+            'corosync_totem_token_losses_total',
           ),
-          '{{instance}}: retransmits': countEvents(
-            selectInCluster('corosync_totem_retransmits_total'),
-          ),
-          '{{instance}}: consensus timeouts': countEvents(
-            selectInCluster('corosync_totem_consensus_timeouts_total'),
+          '{{instance}}: retransmits': queryEvents('corosync_totem_retransmits_total'),
+          '{{instance}}: consensus timeouts': queryEvents(
+            'corosync_totem_consensus_timeouts_total',
           ),
         },
         width: 12,
@@ -388,7 +490,12 @@ export const clusterDashboard = createDashboard(
         type: 'state-timeline',
         title: 'Corosync is responding',
         description: 'As the exporter on the same node sees it.',
-        queries: { '{{instance}}': wasResponding },
+        queries: {
+          '{{instance}}': describeQuery(
+            '0 if Corosync was restarted or did not respond in a step, else 1',
+            wasResponding,
+          ),
+        },
         width: 12,
         height: 8,
         mappings: yesNoMappings,
@@ -399,9 +506,7 @@ export const clusterDashboard = createDashboard(
         description:
           'Times that Corosync was not scheduled for most of the token timeout.',
         queries: {
-          '{{instance}}': countEvents(
-            selectInCluster('corosync_scheduling_pauses_total'),
-          ),
+          '{{instance}}': queryEvents('corosync_scheduling_pauses_total'),
         },
         width: 12,
         height: 8,

@@ -1,3 +1,5 @@
+import { formatHeader, getExpression, type Query } from './query-comments.ts';
+
 /** Returns a selector for a metric of the selected cluster. `labels` starts with a comma. */
 export const selectInCluster = (name: string, labels = ''): string =>
   `${name}{cluster="$cluster"${labels}}`;
@@ -48,7 +50,7 @@ export interface PanelOptions {
   readonly title: string;
   readonly description: string;
   /** PromQL expressions by their legend, in which {{label}} stands for a label value. */
-  readonly queries: Readonly<Record<string, string>>;
+  readonly queries: Readonly<Record<string, Query>>;
   readonly width: number;
   readonly height: number;
   readonly unit?: string;
@@ -175,10 +177,10 @@ export function createPanel({
   const noDataColor = hasLegend ? DARK_GREY : EMPTY_COLOR;
   const targets = Object.entries(
     hasEmptyRow ? fillEmptySteps(queries, emptyIf) : queries,
-  ).map(([legendFormat, expr], i) => ({
+  ).map(([legendFormat, query], i) => ({
     refId: String.fromCharCode(65 + i),
     datasource,
-    expr,
+    expr: formatHeader(query) + getExpression(query),
     legendFormat,
     ...((table || states) && { format: 'table' }),
     instant: !isOverTime,
@@ -257,10 +259,11 @@ function fillEmptySteps(
   queries: PanelOptions['queries'],
   emptyIf: string | undefined,
 ): PanelOptions['queries'] {
-  const [query, ...others] = Object.entries(queries);
-  if (!query || others.length > 0)
+  const [entry, ...others] = Object.entries(queries);
+  if (!entry || others.length > 0)
     throw new Error('A timeline needs exactly one query');
-  const [legend, expression] = query;
+  const [legend, query] = entry;
+  const expression = getExpression(query);
   const up = expression.includes('$cluster')
     ? selectInCluster('corosync_up')
     : 'corosync_up';
@@ -268,7 +271,12 @@ function fillEmptySteps(
   // A query of its own for this row would have to repeat the expression, and double the cost.
   const { label, rows } = nameRows(legend, expression);
   const filler = setLabel(label, EMPTY_ROW, `-group(${evidence}) or vector(-2)`);
-  return { [`{{${label}}}`]: `(${rows})\nor on () ${filler}` };
+  const comment =
+    '# A step without any row: -1 if there is nothing to show, or -2 without data.';
+  // `or` has the lowest precedence and is left-associative, so the rows need no parentheses.
+  return {
+    [`{{${label}}}`]: `${formatHeader(query)}${rows}\n${comment}\nor on () ${filler}`,
+  };
 }
 
 /** Returns the series of an expression with their whole legend in one label. */

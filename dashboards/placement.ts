@@ -1,9 +1,11 @@
+import { nest } from '../scripts/generate/rule.ts';
 import { EMPTY_ROW, NO_DATA, selectInCluster, setLabel } from './panel.ts';
+import { describeQuery, joinAlternatives } from './query-comments.ts';
 import { aggregateStep, readStep, readStepEnd } from './step.ts';
 import {
-  mostTrustedNodeInStep,
+  fromMostTrustedNodeInStep,
+  fromTrustedNodesInStep,
   respondingShare,
-  trustedNodesInStep,
 } from './trusted-nodes.ts';
 
 /** The states that a resource can have had in a step. The last one that applies is shown. */
@@ -55,7 +57,7 @@ const running = selectInCluster('pacemaker_resource_running', ',role!="unpromote
  */
 const instances = `(floor(sum by (instance, resource) (${aggregateStep('count', running)}) / sum by (instance, resource) (${aggregateStep('count', selectCondition('down'))}))
 or count by (instance, resource) (${running}))`;
-const clones = `count_values by (resource) ("node", min by (resource) (${instances} and ${trustedNodesInStep}) > 1)`;
+const clones = `count_values by (resource) ("node", min by (resource) (${instances}\n${fromTrustedNodesInStep}) > 1)`;
 
 /** Each node reports the failover readiness of its own resources, which counts only with quorum. */
 const ready = selectInCluster('pacemaker_failover_ready');
@@ -79,12 +81,18 @@ const faultPrecedence = faults
 const faultStates = `group by (instance, resource, state) (${setLabel('state', '$1', `${readStep('max', selectConditions(faults))} == 1`, 'condition')})
 * on (state) group_left () (${faultPrecedence})`;
 
-const resourceStates = joinStates(
-  `${joinStates(faultStates, stopped)} and ${trustedNodesInStep}`,
-  toState('cloned', clones, '$1 nodes'),
-  toState('unready', unready, '$1 only'),
+const resourceStates = joinAlternatives(
+  [
+    'Faulty or disabled.',
+    `${joinStates(faultStates, stopped)}\n${fromTrustedNodesInStep}`,
+  ],
+  ['A clone, with its number of nodes.', toState('cloned', clones, '$1 nodes')],
+  ['Cannot fail over.', toState('unready', unready, '$1 only')],
   // Several nodes would report a move at different times, which looks like several moves.
-  `${readNodes(running)} and ${mostTrustedNodeInStep}`,
+  [
+    'The node that it moved to, visited or stayed on.',
+    `${readNodes(running)}\n${fromMostTrustedNodeInStep}`,
+  ],
 );
 
 /** Each node of Proxmox VE reports its own guests, and those that are down. */
@@ -97,7 +105,7 @@ const guestStates = joinStates(
 );
 
 const conditions = selectConditions([...faults, 'disabled']);
-const reportedServices = `(${readStep('max', running)} or ${readStep('max', conditions)} == 1) and ${mostTrustedNodeInStep}
+const reportedServices = `(${readStep('max', running)} or ${readStep('max', conditions)} == 1)\n${fromMostTrustedNodeInStep}
 or ${readStep('max', guestRunning)}`;
 
 const managerShare = `max by (instance) (${['pacemaker_up', 'proxmox_ha_up'].map((name) => readStep('avg', selectInCluster(name))).join(' or ')})`;
@@ -112,9 +120,20 @@ const missingData = joinStates(
   ),
 );
 
-/** One series for each resource or guest, with its worst state in a step as the label `state`. */
-export const placement = `group by (resource, state) (topk by (resource) (1, ${joinStates(
-  resourceStates,
-  setLabel('resource', '$1', guestStates, 'guest'),
-  setLabel('resource', EMPTY_ROW, missingData),
-)}))`;
+const allStates = joinAlternatives(
+  ['Pacemaker resources.', nest(resourceStates)],
+  [
+    'Proxmox VE guests: down, cannot fail over, or their node.',
+    setLabel('resource', '$1', guestStates, 'guest'),
+  ],
+  [
+    'No node reported services in the step, or none throughout it.',
+    setLabel('resource', EMPTY_ROW, missingData),
+  ],
+);
+
+/** The query of the timeline "Placement". */
+export const placement = describeQuery(
+  'the worst state of each service in a step, as the label state. Each operand has its rank as value',
+  `group by (resource, state) (topk by (resource) (1,\n${allStates}\n))`,
+);

@@ -1,4 +1,6 @@
 import { CorosyncNodeWithoutQuorum } from '../exporter/corosync/checks.ts';
+import { nest } from '../scripts/generate/rule.ts';
+import { joinAlternatives } from './query-comments.ts';
 import { aggregateStep, readGrowth, selectRisen } from './step.ts';
 
 // What the counters reveal about a step, even if no scrape saw it. `matchers` selects the clusters,
@@ -22,5 +24,13 @@ export const selectLastingLosses = (matchers = ''): string =>
 export function classifyQuorumLosses(matchers = ''): string {
   const losses = `corosync_quorum_transitions_total{${matchers}to="inquorate"}`;
   const explained = `${countRestarts(matchers)}\n- max without (to) ${readGrowth(losses)} >= 0`;
-  return `(0 * (${explained})\nunless ${selectLastingLosses(matchers)}\nor group without (to) ${selectRisen(losses)})`;
+  return nest(
+    joinAlternatives(
+      [
+        '0 if the node has a restart of Corosync for each loss, and no loss has lasted.',
+        `0 * (${explained})\nunless ${selectLastingLosses(matchers)}`,
+      ],
+      ['1 for any other counted loss.', `group without (to) ${selectRisen(losses)}`],
+    ),
+  );
 }

@@ -11,6 +11,9 @@
 // Never compare two vectors with `bool` or `!=`. In VictoriaMetrics, these return a value in a step
 // in which the right operand has none. Compare their difference with 0 instead.
 
+import { nest } from '../scripts/generate/rule.ts';
+import { joinAlternatives } from './query-comments.ts';
+
 type Aggregation = 'min' | 'max' | 'avg' | 'count' | 'last';
 
 const STEP = '[$__interval] offset -$__interval';
@@ -72,11 +75,17 @@ export const readGrowth = (counter: string): string =>
 
 /** Returns the number of events in a step. With a reset, it is the larger part, and at least 1 if there was any. */
 export const countEvents = (counter: string): string =>
-  `(${[
-    `max without (reset) (${readGrowthUntilReset(counter)} or label_replace(${readGrowthSinceReset(counter)}, "reset", "true", "", ""))`,
-    `group without () ${selectRisen(counter)}`,
-    `0 * ${readStep('max', counter)}`,
-  ].join('\nor ')})`;
+  joinAlternatives(
+    [
+      'The growth of the counter. With a reset, the larger of the parts before and after it.',
+      `max without (reset) (${readGrowthUntilReset(counter)}\nor label_replace(${readGrowthSinceReset(counter)}, "reset", "true", "", ""))`,
+    ],
+    [
+      '1 if a reset hides how much it has grown.',
+      `group without () ${selectRisen(counter)}`,
+    ],
+    ['0 if it has not grown.', `0 * ${readStep('max', counter)}`],
+  );
 
 /**
  * Returns the number of events in the step in which a counter appears, if it exists only from its
@@ -86,9 +95,16 @@ export const countEvents = (counter: string): string =>
 export function countFirstEvents(counter: string, startTime: string): string {
   const count = aggregateStep('max', counter);
   const knownOrNewExporters = `(${readBeforeStep(startTime)} or ${aggregateStep('max', startTime)} > time() - ${MAX_GAP_SECONDS})`;
-  return `max without () (${[
-    `${count} unless ${counter} and on (instance) ${startTime}`,
-    // The last scrape before the step has failed, so an earlier one must decide.
-    `${count} unless ${readBeforeStep(counter)} and on (instance) ${knownOrNewExporters}`,
-  ].join('\nor ')})`;
+  return `max without () ${nest(
+    joinAlternatives(
+      [
+        'The last scrape before the step did not have it.',
+        `${count} unless ${counter} and on (instance) ${startTime}`,
+      ],
+      [
+        'That scrape has failed, so an earlier one decides.',
+        `${count} unless ${readBeforeStep(counter)} and on (instance) ${knownOrNewExporters}`,
+      ],
+    ),
+  )}`;
 }

@@ -1,14 +1,15 @@
 import { selectInCluster } from './panel.ts';
 import { readStep } from './step.ts';
 
-// The nodes whose view of Pacemaker counts, each as the right side of `and`. Every node reports the
+// The nodes whose view of Pacemaker counts, each as a filter to append. Every node reports the
 // whole cluster, but one without quorum or without a DC sees only its own partition.
 
 const quorate = selectInCluster('corosync_quorum_quorate');
 const dc = selectInCluster('pacemaker_node_condition', ',condition="dc"');
 
 /** One node that is trustworthy now. */
-export const trustedNode = `on (instance) topk(1, ${quorate} + on (instance) max by (instance) (${dc}))`;
+export const fromTrustedNode = `# As one node reports it, if possible one with quorum and a DC.
+and on (instance) topk(1, ${quorate} + on (instance) max by (instance) (${dc}))`;
 
 /** The share of a step's scrapes in which a gauge of each node was 1. */
 const readShare = (gauge: string): string => readStep('avg', gauge, 'by (instance)');
@@ -20,10 +21,12 @@ export const respondingShare = `${readShare(selectInCluster('up'))} * ${readShar
 const bestNode = `topk(1, ${respondingShare} * ${readShare(selectInCluster('pacemaker_up'))} * (${quorateShare} + ${dcShare}))`;
 
 /** The node that was trustworthy for most of a step. */
-export const mostTrustedNodeInStep = `on (instance) ${bestNode}`;
+export const fromMostTrustedNodeInStep = `# As the node reports it that had quorum and a DC for longest.
+and on (instance) ${bestNode}`;
 
 /**
  * That node, and all that had quorum and a DC whenever they responded in the step. A short fault
  * can be in the scrape of only one of them. The sum of the shares is 2, but for rounding errors.
  */
-export const trustedNodesInStep = `on (instance) (${quorateShare} + ${dcShare} > 1.99999\nor ${bestNode})`;
+export const fromTrustedNodesInStep = `# As the nodes report it that had quorum and a DC throughout, or for longest.
+and on (instance) (${quorateShare} + ${dcShare} > 1.99999\nor ${bestNode})`;
