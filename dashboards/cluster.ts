@@ -1,4 +1,5 @@
 import * as checks from '../exporter/collectors/links/checks.ts';
+import { DOCS_URL } from '../exporter/util/version.ts';
 import { nest } from '../scripts/generate/rule.ts';
 import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';
 import { alertTimeline } from './alerts.ts';
@@ -515,6 +516,10 @@ export const clusterDashboard = createDashboard(
         type: 'timeseries',
         title: 'Dispatch and call errors',
         description: 'Calls and dispatches that did not return CS_OK.',
+        link: {
+          title: 'Dispatch error codes',
+          url: `${DOCS_URL}/metrics.md#dispatch-error-codes`,
+        },
         isSparse: true,
         queries: {
           '{{instance}} {{call}} {{code}}': countErrors('corosync_call_errors_total'),

@@ -49,6 +49,8 @@ export interface PanelOptions {
   readonly type: 'stat' | 'timeseries' | 'state-timeline' | 'table';
   readonly title: string;
   readonly description: string;
+  /** A link to the manual in the panel's header. */
+  readonly link?: { readonly title: string; readonly url: string };
   /** PromQL expressions by their legend, in which {{label}} stands for a label value. */
   readonly queries: Readonly<Record<string, Query>>;
   readonly width: number;
@@ -152,6 +154,7 @@ export function createPanel({
   type,
   title,
   description,
+  link,
   queries,
   width,
   height,
@@ -191,6 +194,7 @@ export function createPanel({
     type,
     title,
     description,
+    ...(link && { links: [{ ...link, targetBlank: true }] }),
     datasource,
     targets,
     ...(isOverTime && { maxDataPoints: MAX_DATA_POINTS }),
