@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import type { CorosyncState } from '../../exporter/corosync/state.ts';
 import { CorosyncChangeDetector } from '../../exporter/history/recording/corosync-changes.ts';
 import { buildCluster } from '../support/states.ts';
 
@@ -72,6 +73,58 @@ test.each<[string, Step[], number]>([
     });
     expect(events.map(({ action }) => action)).toEqual(
       Array(count).fill('configChanged'),
+    );
+  },
+);
+
+/** Two nodes with a quorum device. `connects` rises when Corosync is restarted. */
+function buildVotes({
+  expected = 3,
+  total = 3,
+  connects = 1,
+  members = [1, 2],
+}): CorosyncState {
+  const state = buildCluster({ nodes: 2 });
+  const { votes, connectionStats } = state;
+  return {
+    ...state,
+    members,
+    configurationConfirmed: true,
+    votes: votes && { ...votes, nodeExpectedVotes: expected, totalVotes: total },
+    connectionStats: {
+      ...connectionStats,
+      quorum: { ...connectionStats.quorum, connects },
+    },
+  };
+}
+
+const RESTARTED = { connects: 2, expected: 2, total: 1, members: [1] };
+
+test.each([
+  ['Corosync restarts between two snapshots', [RESTARTED, { connects: 2 }], []],
+  [
+    'a join replaces the vote of the device',
+    [
+      { ...RESTARTED, total: 2 },
+      { connects: 2, total: 2 },
+    ],
+    [],
+  ],
+  [
+    'they are raised after a restart',
+    [RESTARTED, { connects: 2 }, { connects: 2, expected: 4 }],
+    [4],
+  ],
+  ['they are lowered right after a restart', [{ ...RESTARTED, expected: 1 }], [1]],
+  ['they are lowered as a node leaves', [{ ...RESTARTED, connects: 1 }], [2]],
+  ['a restart undoes a change', [{ expected: 4 }, { connects: 2 }], [4]],
+])(
+  'only the expected votes that the operator has set are recorded if %s',
+  (_, steps, values) => {
+    const detector = new CorosyncChangeDetector();
+    const events = [{}, ...steps].flatMap((step) => detector.update(buildVotes(step)));
+    expect(events).toMatchObject(
+      values.map((value) => ({ action: 'expectedVotesChanged', value })),
     );
   },
 );

@@ -1,6 +1,9 @@
 import { getLocalNodeName, type RunningCorosyncConfig } from '../../corosync/config.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
-import { lowersExpectedVotesAutomatically } from '../../corosync/votequorum.ts';
+import {
+  countConfiguredVotes,
+  lowersExpectedVotesAutomatically,
+} from '../../corosync/votequorum.ts';
 import type { OperatorEvent } from '../../model/operator-event.ts';
 
 /** Finds the operator's changes to a running Corosync by comparing consecutive snapshots. */
@@ -26,14 +29,7 @@ export class CorosyncChangeDetector {
       return [{ ...event, action: 'reloadRefused', node: getLocalNodeName(state) }];
     if (hasChanged)
       return [{ ...event, action: 'configChanged', value: configuration.version }];
-    if (!votes || !previous?.votes || lowersExpectedVotesAutomatically(votes))
-      return [];
-    // Corosync raises the expected votes by itself when a node joins.
-    const isSetByOperator =
-      votes.nodeExpectedVotes !== previous.votes.nodeExpectedVotes &&
-      (votes.nodeExpectedVotes < previous.votes.nodeExpectedVotes ||
-        votes.totalVotes === previous.votes.totalVotes);
-    return isSetByOperator
+    return votes && previous && hasOperatorSetExpectedVotes(previous, state)
       ? [{ ...event, action: 'expectedVotesChanged', value: votes.nodeExpectedVotes }]
       : [];
   }
@@ -45,4 +41,27 @@ export class CorosyncChangeDetector {
       config.isHashComplete && !this.#isFileUnknown ? 'hash' : 'knownKeysHash';
     return config[name] !== this.#config[name];
   }
+}
+
+/** Whether the expected votes have changed in a way that Corosync does not cause by itself. */
+function hasOperatorSetExpectedVotes(
+  previous: CorosyncState,
+  state: CorosyncState,
+): boolean {
+  const [before, now] = [previous.votes, state.votes];
+  if (!before || !now || lowersExpectedVotesAutomatically(now)) return false;
+  if (now.nodeExpectedVotes === before.nodeExpectedVotes) return false;
+  const isLowered = now.nodeExpectedVotes < before.nodeExpectedVotes;
+  // A restart can pass between two snapshots. The new Corosync expects the votes of the
+  // configured nodes, and that of a quorum device only later.
+  if (
+    state.connectionStats.quorum.connects !== previous.connectionStats.quorum.connects
+  )
+    return isLowered && now.nodeExpectedVotes < countConfiguredVotes(state);
+  // Corosync raises them when a node joins. The total can stay the same then, because a
+  // quorum device can withhold its vote during a membership change.
+  const hasNodeJoined = state.members?.some(
+    (id) => previous.members?.includes(id) === false,
+  );
+  return isLowered || (now.totalVotes === before.totalVotes && !hasNodeJoined);
 }
