@@ -349,3 +349,49 @@ test('a title names a node that merely left beside one that failed', () => {
     /^(?=.*node2)(?=.*node3)/,
   );
 });
+
+const APP = { resource: 'app', node: 'node1' };
+
+test.each(['app', 'web'])(
+  'an incident stays the same when a resource of the service %s is deleted',
+  (service) => {
+    const events: ClusterEvent[] = [
+      { ...APP, time: 9_000, kind: 'started', service },
+      { ...APP, time: 2_000, kind: 'stopped' },
+      { ...APP, time: 1_000, kind: 'failed', reason: 'error' },
+      { ...APP, time: 0, kind: 'started', service: 'former-group' },
+    ];
+    const list = (...services: HaService[]) =>
+      groupEventsIntoIncidents({ time: 20_000, events }, { services });
+    const after = list({ ...buildService('vip'), names: ['web'] });
+    expect(after).toEqual(list({ ...buildService('app'), names: [service] }));
+    expect(after[0]?.impact).toBe(`${service} down for 8 s`);
+  },
+);
+
+test('the downtime of a resource that is deleted before it recovers is unknown', () => {
+  const events: ClusterEvent[] = [
+    { ...APP, time: 1_000, kind: 'failed', reason: 'error' },
+    { ...APP, time: 0, kind: 'started', service: 'app' },
+  ];
+  const [incident] = groupEventsIntoIncidents(
+    { time: 20_000, events },
+    { services: [buildService('other')] },
+  );
+  expect(incident?.unmeasuredServiceNames).toEqual(['app']);
+});
+
+test('a semicolon separates the services of an incident from its nodes', () => {
+  const node = { id: 2, name: 'node2' };
+  const [incident] = groupEventsIntoIncidents(
+    {
+      time: 9_000,
+      events: [{ time: 0, kind: 'loss', node, resources: ['web'] }],
+      members: [1],
+      quorum: { quorate: false },
+      configuration: { nodes: [node] },
+    },
+    { services: [buildService('web', true)] },
+  );
+  expect(incident?.impact).toBe('downtime of web unknown; node2 is still unreachable');
+});

@@ -73,6 +73,8 @@ export interface IncidentServiceDowntimes {
 /** Calculates from one event history how long services were down in each incident. */
 export class ServiceDowntimeCalculator {
   readonly #inputs: ServiceDowntimeInputs;
+  /** The resources that the resource manager lists now. */
+  readonly #currentResourceIds: ReadonlySet<string>;
   /** The services that each resource is essential for, by their index in the inputs. */
   readonly #serviceIndexesByResource: ReadonlyMap<string, readonly number[]>;
   readonly #eventsByResource: ReadonlyMap<string, readonly ClusterEvent[]>;
@@ -81,8 +83,8 @@ export class ServiceDowntimeCalculator {
 
   constructor(inputs: ServiceDowntimeInputs) {
     const { events } = inputs;
-    const services =
-      inputs.services.length > 0 ? inputs.services : listRecordedServices(events);
+    const services = addRecordedResources(inputs.services, events);
+    this.#currentResourceIds = new Set(listResourceIds(inputs.services));
     this.#inputs = { ...inputs, services };
     // Without a recovery event, a resource has other instances that keep serving.
     this.#serviceIndexesByResource = groupByKeys([...services.keys()], (index) =>
@@ -200,32 +202,48 @@ export class ServiceDowntimeCalculator {
           !recoveries.some(({ time }) => time >= start);
         if (isOpen && !lacksQuorum)
           return { start, end: now, ending: 'stillDown', isObserved };
-        return { ...unmeasured, ending: isOpen || hasCrashed ? 'unknown' : 'unproven' };
+        // A resource can be deleted before it has recovered.
+        const hasFailedAndGone =
+          (event.kind === 'failed' || event.kind === 'unavailable') &&
+          !this.#currentResourceIds.has(part.id);
+        return {
+          ...unmeasured,
+          ending: isOpen || hasCrashed || hasFailedAndGone ? 'unknown' : 'unproven',
+        };
       });
   }
 }
 
 /**
- * Returns the services that the history names, for when the resource manager does not respond.
- * Whether they are down now is unknown.
+ * Adds the resources that only the history names to the service that each last belonged to. They
+ * have been deleted, or the resource manager does not respond. Whether they are down now is
+ * unknown. `events` are ordered newest first.
  */
-function listRecordedServices(events: readonly ClusterEvent[]): ServiceWithParts[] {
-  const recoveries = events.flatMap((event) =>
-    (event.kind === 'started' || event.kind === 'promoted') && event.service
-      ? { name: event.service, id: event.resource, recoveryEvent: event.kind }
-      : [],
-  );
+function addRecordedResources(
+  services: readonly ServiceWithParts[],
+  events: readonly ClusterEvent[],
+): ServiceWithParts[] {
+  const knownIds = new Set(listResourceIds(services));
+  const all = [...services];
+  for (const event of events) {
+    if (event.kind !== 'started' && event.kind !== 'promoted') continue;
+    if (!event.service || knownIds.has(event.resource)) continue;
+    knownIds.add(event.resource);
+    const part = {
+      id: event.resource,
+      recoveryEvent: event.kind,
+      isUnavailable: false,
+    };
+    all.push({ names: [event.service], parts: [part] });
+  }
   return Array.from(
-    groupByKeys(recoveries, ({ name }) => [name]),
-    ([name, own]) => ({
-      names: [name],
-      parts: Array.from(
-        new Map(own.map(({ id, recoveryEvent }) => [id, recoveryEvent])),
-        ([id, recoveryEvent]) => ({ id, recoveryEvent, isUnavailable: false }),
-      ),
-    }),
+    groupByKeys(all, ({ names }) => names),
+    ([name, same]) => ({ names: [name], parts: same.flatMap(({ parts }) => parts) }),
   );
 }
+
+const listResourceIds = (services: readonly ServiceWithParts[]): string[] =>
+  services.flatMap(({ parts }) => parts.map(({ id }) => id));
 
 /**
  * Summarizes how long services were down, such as "web down for 25 s". Returns an empty

@@ -39,7 +39,7 @@ export interface Incident {
   readonly time: number;
   /** How the status page highlights the incident; empty for not at all. */
   readonly level: 'bad' | 'warning' | '';
-  /** The impact, such as "web down for 25 s, node2 is still offline". May be empty. */
+  /** The impact, such as "web down for 25 s; node2 is still offline". May be empty. */
   readonly impact: string;
   /** When the first event happened. */
   readonly firstEventAt: number;
@@ -161,7 +161,7 @@ function addImpact(incident: Omit<Incident, 'impact'>): Incident {
     offlineNodeNames.length > 0 &&
       `${formatListWithIsOrAre(offlineNodeNames)} still ${incident.lacksQuorum ? 'unreachable' : 'offline'}`,
   ];
-  return { ...incident, impact: parts.filter(Boolean).join(', ') };
+  return { ...incident, impact: parts.filter(Boolean).join('; ') };
 }
 
 function group(
