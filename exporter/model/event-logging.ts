@@ -15,8 +15,8 @@ import { describeEvent } from './event-text.ts';
 import type { Node } from './node.ts';
 import { describeOperatorEvent } from './operator-event.ts';
 
-/** The age from which the log line of an event says when the event happened. */
-export const MIN_AGE_OF_PAST_EVENT_MS = 60_000;
+/** The age from which the log line of a local event says when the event happened. */
+const MIN_AGE_OF_PAST_EVENT_MS = 5_000;
 
 /** Writes one log line for an event: a constant message, with the data in fields. */
 export function logEvent(event: ClusterEvent): void {
@@ -29,7 +29,9 @@ export function logEvent(event: ClusterEvent): void {
       (event.kind === 'down' && event.problem === 'frozen'));
   const isResolved = event.kind === 'alert' && event.durationMs !== undefined;
   const level = getEventImportance(event) >= 2 && !isResolved ? 'warn' : 'info';
-  const isPast = Date.now() - event.time >= MIN_AGE_OF_PAST_EVENT_MS;
+  // A peer's event waits for a calm network, so its fault is often over when it arrives.
+  const isPast =
+    event.from !== undefined || Date.now() - event.time >= MIN_AGE_OF_PAST_EVENT_MS;
   log[expectsReset ? 'critical' : level](message, {
     ...fields,
     reason: describeEvent(event)[1],

@@ -82,10 +82,13 @@ function formatDetail(event: ClusterEvent): string | undefined {
   }
   if (!isNodeDeparture(event)) return undefined;
   const absence = getAbsence(event);
-  const { detail } = explainAbsence(absence);
+  const { reason, detail } = explainAbsence(absence);
   const { kind, time, until } = absence;
   if (kind !== 'isolated' || until === undefined) return detail;
-  return `for ${formatDuration(until - time)}${detail ? `: ${detail}` : ''}`;
+  // A pause, for example, begins before the other nodes miss the node, so it lasts longer.
+  const prefix =
+    reason === 'isolated' || reason === 'lostContact' ? '' : 'out of the cluster ';
+  return `${prefix}for ${formatDuration(until - time)}${detail ? `: ${detail}` : ''}`;
 }
 
 const formatNames = (nodes: readonly Node[]): string =>

@@ -5,6 +5,7 @@ import {
   type ClusterEvent,
 } from '../../exporter/model/event.ts';
 import { logEvent } from '../../exporter/model/event-logging.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { isClusterEvent } from '../../exporter/model/event-validation.ts';
 import { log } from '../../exporter/util/log.ts';
 import { RELEASED_EVENT_IDS } from './released-event-ids.ts';
@@ -69,3 +70,35 @@ test("a log line has a constant message, and names the observer and the time of 
     ],
   ]);
 });
+
+test.each([
+  ['a peer', 1_000, { id: 2, name: 'node2', time: 0 }],
+  ['a peer', 47_000, { id: 2, name: 'node2', time: 0 }],
+  ['this node', 10_000, undefined],
+])('the log dates an event of %s that is %i ms old', (_, ageMs, from) => {
+  const warn = vi.spyOn(log, 'warn').mockReturnValue();
+  const time = Date.now() - ageMs;
+  logEvent({ time, kind: 'pause', seconds: 3, from });
+  expect(warn.mock.calls[0]?.[1]).toMatchObject({
+    happened_at: new Date(time).toISOString(),
+  });
+});
+
+test.each([
+  ['paused', /^out of the cluster for 5 s/],
+  ['corosyncExited', /^out of the cluster for 5 s/],
+  ['isolated', /^for 5 s/],
+] as const)(
+  'the length of an absence is not given as that of its cause: %s',
+  (ownRecord, expected) => {
+    const [, detail] = describeEvent({
+      time: 0,
+      until: 5_000,
+      kind: 'loss',
+      node: { ...node(1), boot: false },
+      resources: [],
+      evidence: { ownRecord },
+    });
+    expect(detail).toMatch(expected);
+  },
+);

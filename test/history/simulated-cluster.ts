@@ -726,8 +726,9 @@ export const at = (clock: string, date = '2026-07-15') =>
 /** Strips the tags and the details that follow a headline, and shortens the phrase for a crash. */
 const toHeadline = (html: string) =>
   html
+    .replace(/<small class="quorum">.*?<\/small>/, '')
     .replace(
-      /(no fencing or|it could not reach|(?<=<small>)for \d+ (s|min|h)|the whole cluster was).*/,
+      /(no fencing or|it could not reach|(?<=<small>)(out of the cluster )?for \d+ (s|min|h)|the whole cluster was).*/,
       '',
     )
     .replaceAll('crashed or lost power', 'crashed')

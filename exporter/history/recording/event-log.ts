@@ -8,7 +8,6 @@ import {
   isNodeFailure,
   type RingTime,
 } from '../../model/event.ts';
-import { MIN_AGE_OF_PAST_EVENT_MS } from '../../model/event-logging.ts';
 import type { Node } from '../../model/node.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { bootId } from '../clock.ts';
@@ -19,6 +18,8 @@ import type { HistoryStore } from '../storing/store.ts';
 
 /** How far a peer's clock must be behind the local one to be considered slow. */
 const SLOW_CLOCK_LAG_MS = 2 * CLOCK_SKEW_TOLERANCE_MS;
+/** A peer's event that arrives later than this is stored, but not logged. */
+const MAX_AGE_OF_LOGGED_PEER_EVENT_MS = 60_000;
 
 /**
  * Records the events that are observed directly instead of being derived from membership
@@ -210,7 +211,7 @@ function isLoggedOnImport(event: ClusterEvent): boolean {
   if (isNodeDeparture(event) || event.kind === 'alert' || event.kind === 'operator')
     return false;
   // A peer that returns sends its old events, which are in its own log already.
-  return !event.from || Date.now() - event.time < MIN_AGE_OF_PAST_EVENT_MS;
+  return !event.from || Date.now() - event.time < MAX_AGE_OF_LOGGED_PEER_EVENT_MS;
 }
 
 /** Whether exporters send this kind of event to each other. */
