@@ -83,6 +83,8 @@ export interface HaServiceStatus {
   readonly text: string;
   /** Set only while the service is running. `level` and `text` then describe its failover. */
   readonly failover?: FailoverReadiness;
+  /** For a running service: which members are stopped on purpose, such as "app is disabled". */
+  readonly note?: string | undefined;
   /** The node whose failure the service would not survive. */
   readonly node?: string;
   /** Why the service has this status, as a clause without a final period. */

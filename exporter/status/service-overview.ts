@@ -24,6 +24,8 @@ export interface ServiceOverview {
   readonly level: HaServiceStatus['level'];
   /** The column "State", such as "running", "failed" or "disabled". */
   readonly state: string;
+  /** Qualifies "running" if some members are stopped on purpose. */
+  readonly note: string | undefined;
   /** The column "Nodes", such as "node2 (promoted), node3". Empty if it is not active. */
   readonly location: string;
   /** For a service that is not active: the node on which the history last saw it. */
@@ -63,8 +65,10 @@ export const isServiceWithoutProblem = ({ level }: ServiceOverview): boolean =>
 export function mergeServicesWithSameStatus(
   services: readonly ServiceOverview[],
 ): readonly ServiceOverview[] {
-  const groups = groupBy(services, ({ level, state, failover, reason, command }) =>
-    JSON.stringify([level, state, failover, reason, command]),
+  const groups = groupBy(
+    services,
+    ({ level, state, note, failover, reason, command }) =>
+      JSON.stringify([level, state, note, failover, reason, command]),
   );
   return Array.from(groups.values(), (group) => {
     if (group.length === 1) return group[0];
@@ -124,6 +128,7 @@ function toOverview(service: HaService, lastNode: string | undefined): ServiceOv
     promoted,
     level: status.level,
     state: status.failover ? 'running' : status.text,
+    note: status.note,
     location: describeLocation(service),
     lastNode,
     failover: status.failover && {

@@ -48,6 +48,28 @@ const buildLargeCluster = () =>
   });
 
 describe('status', () => {
+  test('names the disabled member of a running group, and keeps its state in the JSON', () => {
+    const inGroup = { group: 'web', disabled: true };
+    const state = buildCluster({
+      pacemaker: buildPacemaker([
+        buildResource('vip', ['node1'], { group: 'web' }),
+        buildResource('app', [], inGroup),
+        buildResource('cron', [], {
+          ...inGroup,
+          disabledBy: { kind: 'disabled', name: 'app', waitsFor: 'app' },
+        }),
+        buildResource('mail', [], { disabled: true }),
+      ]),
+    });
+    const note = 'app is disabled; cron is stopped';
+    expect(formatStatus(state)).toContain(`running (${note})`);
+    expect(renderPage(evaluate(state))).toContain(note);
+    expect(serializeStatusV1(evaluate(state)).services).toMatchObject([
+      { name: 'web', level: 'ok', stateText: 'running', failover: 'ready', note },
+      { name: 'mail', stateText: 'disabled', note: undefined },
+    ]);
+  });
+
   test('shows a healthy cluster in a few lines', () => {
     const text = formatStatus(buildWebCluster());
     expect(text).toMatch(

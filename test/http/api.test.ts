@@ -65,6 +65,7 @@ const buildEventfulCluster = (): ClusterState =>
     pacemaker: buildPacemaker(
       [
         buildResource('vip', ['node1'], { group: 'web' }),
+        buildResource('app', [], { group: 'web', disabled: true }),
         buildResource('db', ['node1*', 'node2'], { clone: 'db-clone' }),
         buildResource('mail', []),
       ],

@@ -187,7 +187,9 @@ function formatServices(
   if (services.length === 0) return [];
   const merges = !options.listsAll && services.length > MAX_SERVICE_ROWS;
   const groups = groupBy(services, (service) =>
-    merges ? `${service.level} ${service.stateText} ${service.failoverText}` : service,
+    merges
+      ? `${service.level} ${service.stateText} ${service.note} ${service.failoverText}`
+      : service,
   );
   const [shown, hidden] = splitAtLimit([...groups.values()], MAX_SERVICE_ROWS, options);
   const heading = ['SERVICE', 'STATE', 'NODES', 'FAILOVER'].map((text) =>
@@ -210,8 +212,10 @@ function toServiceRow(
   group: readonly [ServiceJsonV1, ...ServiceJsonV1[]],
   options: StatusTextOptions,
 ): readonly string[] {
-  const [{ name, level, stateText, nodesText, lastNode, failoverText }, ...others] =
-    group;
+  const [
+    { name, level, stateText, note, nodesText, lastNode, failoverText },
+    ...others
+  ] = group;
   const highlight = (text: string): string =>
     applyTextStyle(text, STYLES[level], options);
   const nodes =
@@ -220,7 +224,7 @@ function toServiceRow(
       : formatList([...new Set(group.flatMap((service) => service.nodes))].sort());
   return [
     others.length === 0 ? name : `${name} and ${others.length} more`,
-    failoverText ? stateText : highlight(stateText),
+    failoverText ? `${stateText}${note ? ` (${note})` : ''}` : highlight(stateText),
     nodes || '-',
     failoverText ? highlight(failoverText) : '-',
   ];

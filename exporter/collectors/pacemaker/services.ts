@@ -6,6 +6,8 @@ import type {
   ResourceManagerNode,
   ResourceManagerState,
 } from '../../model/service.ts';
+import { groupBy } from '../../util/group-by.ts';
+import { formatListWithIsOrAre } from '../../util/text.ts';
 import { findResourceById } from './lookup.ts';
 import { getCompleteRebootSimulation } from './reboot-simulation.ts';
 import { isFenceDevice, isResourceUnavailable } from './resource-status.ts';
@@ -91,6 +93,7 @@ function describeService(
   state: PacemakerState,
 ): HaService {
   const { kind, node, reason, command } = status;
+  const levelAndText = LEVEL_AND_TEXT_BY_STATUS_KIND[kind];
   return {
     names: [name],
     parts: resources.map(describePart),
@@ -105,12 +108,31 @@ function describeService(
       availableNodes.every((each) => nodes.includes(each.name)),
     drbdResources: listDrbdResources(resources, state),
     status: {
-      ...LEVEL_AND_TEXT_BY_STATUS_KIND[kind],
+      ...levelAndText,
+      note: levelAndText.failover && describeStoppedMembers(resources),
       ...(node !== undefined && { node }),
       reason,
       command,
     },
   };
+}
+
+/** Names the members that are disabled, and those that are stopped on purpose in another way. */
+function describeStoppedMembers(
+  resources: readonly PacemakerResource[],
+): string | undefined {
+  const stopped = resources.filter(
+    ({ disabled, active }) => disabled && active.length === 0,
+  );
+  const groups = groupBy(stopped, ({ id, disabledBy }) =>
+    disabledBy?.kind === 'disabled' && disabledBy.name === id ? 'disabled' : 'stopped',
+  );
+  const clauses = Array.from(
+    groups,
+    ([state, members]) =>
+      `${formatListWithIsOrAre(members.map(({ id }) => id))} ${state}`,
+  );
+  return clauses.join('; ') || undefined;
 }
 
 /** Lists the DRBD resources that the given resources manage, or depend on indirectly. */

@@ -102,6 +102,8 @@ export interface ServiceJsonV1 {
   readonly members: readonly string[];
   readonly level: StatusLevelJsonV1;
   readonly stateText: string;
+  /** For a running service: which of its members are stopped on purpose. */
+  readonly note?: string | undefined;
   readonly nodes: readonly string[];
   readonly promotedNodes: readonly string[];
   readonly nodesText: string;
@@ -206,6 +208,7 @@ const serializeService = (service: ServiceOverview): ServiceJsonV1 => ({
   members: service.members,
   level: PUBLIC_LEVELS[service.level],
   stateText: service.state,
+  note: service.note,
   nodes: service.nodes,
   promotedNodes: service.promoted,
   nodesText: service.location,

@@ -35,7 +35,7 @@ const renderTable = (services: readonly ServiceOverview[]): Html =>
 function renderRow(service: ServiceOverview): Html {
   const { names, members, level, state, location, failover, reason, command } = service;
   return html`<tr><th scope="row">${formatList(names)}${members.length > 0 && html` <small>${formatList(members)}</small>`}</th>
-<td class="${failover ? 'good' : level}">${state}</td><td>${location}</td><td class="${level}">${failover?.text}</td></tr>${
+<td class="${failover ? 'good' : level}">${state}${service.note && html` <small>(${service.note})</small>`}</td><td>${location}</td><td class="${level}">${failover?.text}</td></tr>${
     reason &&
     html`<tr class="reason"><td colspan="4">Cause: ${reason}. ${command && html`Next step: <code>${command}</code>`}</td></tr>`
   }`;
