@@ -16,10 +16,13 @@ import type {
   ResourceManagerState,
 } from '../model/service.ts';
 import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
+import { memoizeLast } from '../util/memoize.ts';
 import { EventHistory, type EventHistoryOptions } from './history.ts';
+import { addPeriodsWithoutQuorum } from './incidents/quorum-periods.ts';
 import { CleanShutdownDetector } from './recording/clean-shutdown.ts';
 import { CorosyncChangeDetector } from './recording/corosync-changes.ts';
 import { CorosyncExitDetector } from './recording/corosync-exit.ts';
+import { HistoryStore } from './storing/store.ts';
 
 /** The sources of a `HistoryRecorder`. */
 export interface HistoryRecorderOptions extends EventHistoryOptions {
@@ -60,13 +63,21 @@ export class HistoryRecorder {
   readonly #exits: CorosyncExitDetector;
   readonly #corosyncChanges = new CorosyncChangeDetector();
   readonly #joinsGroups: boolean;
+  readonly #addPeriodsCached: (
+    timeline: readonly ClusterEvent[],
+  ) => readonly ClusterEvent[];
 
   constructor(options: HistoryRecorderOptions) {
-    const history = new EventHistory(options);
+    const { store = new HistoryStore() } = options;
+    const history = new EventHistory({ ...options, store });
     const guard = new NamedStepExceptionGuard(options.onError);
     this.#history = history;
     this.#guard = guard;
     this.#joinsGroups = options.joinsGroups;
+    // The timeline is a new array whenever the records have changed.
+    this.#addPeriodsCached = memoizeLast((timeline: readonly ClusterEvent[]) =>
+      addPeriodsWithoutQuorum(timeline, store.records, history.resolveNode),
+    );
     this.#shutdowns = new CleanShutdownDetector(
       history,
       options.readShutdownCount,
@@ -85,7 +96,11 @@ export class HistoryRecorder {
 
   /** All retained events, newest first. */
   get events(): readonly ClusterEvent[] {
-    return this.#guard.run('timeline', () => this.#history.timeline) ?? [];
+    return (
+      this.#guard.run('timeline', () =>
+        this.#addPeriodsCached(this.#history.timeline),
+      ) ?? []
+    );
   }
 
   /** The last exception of each step that is failing. */

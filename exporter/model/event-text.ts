@@ -1,4 +1,5 @@
 import { formatList, pluralize } from '../util/text.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
 import { explainAbsence } from './absence.ts';
 import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from './corosync-unreachable.ts';
 import { type ClusterEvent, getAbsence, isNodeDeparture } from './event.ts';
@@ -105,4 +106,15 @@ export function formatDuration(milliseconds: number): string {
   return seconds < 7200
     ? `${Math.round(seconds / 60)} min`
     : `${Math.round(seconds / 3600)} h`;
+}
+
+/** Formats a duration without rounding, such as "1 h 2 min 5 s". */
+export function formatSecondsExactly(seconds: number): string {
+  const amounts = {
+    h: Math.floor(seconds / HOUR_SECONDS),
+    min: Math.floor((seconds % HOUR_SECONDS) / MINUTE_SECONDS),
+    s: seconds % MINUTE_SECONDS,
+  };
+  const parts = Object.entries(amounts).filter(([, amount]) => amount > 0);
+  return parts.map(([unit, amount]) => `${amount} ${unit}`).join(' ') || '0 s';
 }

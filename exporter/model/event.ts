@@ -30,7 +30,22 @@ export type ClusterEvent = (
   readonly isLate?: boolean | undefined;
   /** For a departure, the observations that explain it. */
   readonly evidence?: AbsenceEvidence | undefined;
+  /** For a loss of quorum or an isolation. It is added for display, and never stored or sent. */
+  readonly periodsWithoutQuorum?: readonly PeriodWithoutQuorum[] | undefined;
 };
+
+/** A time in which one node, or the whole cluster, had no quorum. */
+export interface PeriodWithoutQuorum {
+  /** Undefined for the whole cluster. */
+  readonly node: Node | undefined;
+  /** The members of the last ring with quorum. */
+  readonly memberIds: readonly number[];
+  readonly startedAt: number;
+  /** Undefined if the local node has not regained quorum. */
+  readonly durationMs: number | undefined;
+  /** A part of this time was not observed, so the period can have been shorter. */
+  readonly isUpperBound: boolean;
+}
 
 /** A moment, as the ID of a Corosync ring, such as "12/1", and the time since it formed. */
 export interface RingTime {

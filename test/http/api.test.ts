@@ -118,6 +118,7 @@ describe('docs/api.md describes exactly the keys and types', () => {
   });
 
   test('of the history', () => {
+    const lostAt = NOW - 8 * HOUR_MS;
     const state = buildEventfulCluster();
     const events: ClusterEvent[] = [
       ...state.events,
@@ -135,6 +136,29 @@ describe('docs/api.md describes exactly the keys and types', () => {
         kind: 'loss',
         node: { id: 2, name: 'node2' },
         resources: ['vip'],
+      },
+      {
+        time: lostAt,
+        kind: 'quorum',
+        quorate: false,
+        periodsWithoutQuorum: [
+          {
+            node: node3,
+            memberIds: [1, 3],
+            startedAt: lostAt,
+            durationMs: 9_000,
+            isUpperBound: true,
+          },
+        ],
+      },
+      {
+        time: lostAt,
+        kind: 'links',
+        from: { id: 1, name: 'node1', time: lostAt },
+        node: node3,
+        others: [],
+        numbers: [0, 1],
+        connected: false,
       },
     ];
     const collectorErrors = { history: 'ENOSPC' };

@@ -1,6 +1,6 @@
 import type { HistoryJsonV1, IncidentJsonV1 } from '../../http/api/history-v1.ts';
+import { formatSecondsExactly } from '../../model/event-text.ts';
 import { pluralize } from '../../util/text.ts';
-import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import { describeReportOrigin, formatDateAndTime } from '../report-origin.ts';
 import {
   alignTableColumns,
@@ -63,6 +63,10 @@ function formatIncident(
     ...(offlineNodes.length > 0
       ? [`  Still ${absence}: ${offlineNodes.join(', ')}`]
       : []),
+    ...(incident.quorumLosses?.length ? ['  Quorum:'] : []),
+    ...(incident.quorumLosses ?? []).flatMap(({ startedAt, text }) =>
+      wrapWithHangingIndent(`    ${formatTime(startedAt)}  `, text, terminal.columns),
+    ),
     ...(downtimeRows.length > 0 ? ['  Downtime:'] : []),
     ...alignTableColumns(downtimeRows).map((row) => `    ${row}`),
     '  Timeline:',
@@ -74,15 +78,4 @@ function formatIncident(
       ),
     ),
   ];
-}
-
-/** Formats a duration without rounding, such as "1 h 2 min 5 s". */
-function formatSecondsExactly(seconds: number): string {
-  const amounts = {
-    h: Math.floor(seconds / HOUR_SECONDS),
-    min: Math.floor((seconds % HOUR_SECONDS) / MINUTE_SECONDS),
-    s: seconds % MINUTE_SECONDS,
-  };
-  const parts = Object.entries(amounts).filter(([, amount]) => amount > 0);
-  return parts.map(([unit, amount]) => `${amount} ${unit}`).join(' ') || '0 s';
 }

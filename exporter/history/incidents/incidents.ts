@@ -29,6 +29,11 @@ import {
   listGraveConsequencesForTitle,
   type NodeCounter,
 } from './incident-title.ts';
+import {
+  listQuorumLosses,
+  type QuorumLoss,
+  type QuorumLossInputs,
+} from './quorum-losses.ts';
 import { describeSimilarEventGroup, groupSimilarEvents } from './similar-events.ts';
 
 /** A group of related events: a failure, its consequences and the recovery. */
@@ -45,6 +50,8 @@ export interface Incident {
   readonly firstEventAt: number;
   /** When the last event so far happened. */
   readonly lastEventAt: number;
+  /** The losses of quorum whose duration is known, oldest first. */
+  readonly quorumLosses: readonly QuorumLoss[];
   /** Every service that was down because of the incident. */
   readonly downtimes: readonly ServiceDowntime[];
   /** The services whose downtime is unknown, because their recovery was not observed. */
@@ -85,10 +92,14 @@ export interface ClusterStateForIncidents {
   readonly quorum?: { readonly quorate: boolean } | undefined;
   readonly configuration?:
     | {
-        readonly nodes: readonly Node[];
+        readonly nodes: readonly NodeWithLinks[];
         readonly tokenTimeoutSeconds?: number | undefined;
       }
     | undefined;
+}
+
+interface NodeWithLinks extends Node {
+  readonly links?: readonly { readonly number: number }[];
 }
 
 const DAY_MS = 24 * 3_600_000;
@@ -106,10 +117,9 @@ const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
 ]);
 
 /** What all incidents of one history have in common. */
-interface SummaryContext {
+interface SummaryContext extends QuorumLossInputs {
   readonly countNodes: NodeCounter;
   readonly downtimeCalculator: ServiceDowntimeCalculator;
-  readonly lacksQuorum: boolean;
   /** The last departure of each node that is offline now, with the node's name. */
   readonly offlineNodeNameByDeparture: ReadonlyMap<ClusterEvent, string>;
 }
@@ -117,7 +127,7 @@ interface SummaryContext {
 /** All that incidents depend on, apart from the events and the time. */
 interface GroupingInputs extends Omit<ServiceDowntimeInputs, 'events' | 'now'> {
   readonly members: readonly number[] | undefined;
-  readonly nodes: readonly Node[] | undefined;
+  readonly nodes: readonly NodeWithLinks[] | undefined;
 }
 
 /** Groups the event history into incidents, newest first. An unchanged history is grouped once. */
@@ -132,9 +142,9 @@ export function groupEventsIntoIncidents(
     members,
     nodes: configuration?.nodes,
   });
-  return incidents.map((incident) =>
-    extendOngoingDowntimes(incident, time - measuredUntil),
-  );
+  return incidents
+    .map((incident) => extendOngoingDowntimes(incident, time - measuredUntil))
+    .map((incident) => extendOngoingQuorumLoss(incident, time));
 }
 
 const groupCached = memoizeByIdentityAndDeepEquality(
@@ -152,6 +162,14 @@ function extendOngoingDowntimes(incident: Incident, elapsedMs: number): Incident
       : each,
   );
   return addImpact({ ...incident, downtimes });
+}
+
+function extendOngoingQuorumLoss(incident: Incident, now: number): Incident {
+  if (!incident.quorumLosses.some(({ isOngoing }) => isOngoing)) return incident;
+  const quorumLosses = incident.quorumLosses.map((each) =>
+    each.isOngoing ? { ...each, durationMs: Math.max(0, now - each.startedAt) } : each,
+  );
+  return { ...incident, quorumLosses };
 }
 
 function addImpact(incident: Omit<Incident, 'impact'>): Incident {
@@ -178,10 +196,13 @@ function group(
   const nodeEvents = events.filter(
     ({ kind }) => kind === 'loss' || kind === 'membership',
   );
+  const links = (inputs.nodes ?? []).flatMap((node) => node.links ?? []);
   const context: SummaryContext = {
     countNodes: (time) => inputs.nodes && countNodesAt(time, nodeEvents, inputs.nodes),
     downtimeCalculator,
     lacksQuorum: inputs.lacksQuorum,
+    now,
+    linkNumbers: [...new Set(links.map(({ number }) => number))],
     offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(events, inputs),
   };
   return divideEventsIntoIncidents(events.filter(isListed).filter(isRelevant).reverse())
@@ -214,15 +235,9 @@ export function findWorstIncident(
   return candidates.find(({ importance }) => importance === highest);
 }
 
-function summarize(
-  events: readonly ClusterEvent[],
-  {
-    countNodes,
-    downtimeCalculator,
-    lacksQuorum,
-    offlineNodeNameByDeparture,
-  }: SummaryContext,
-): Incident {
+function summarize(events: readonly ClusterEvent[], context: SummaryContext): Incident {
+  const { countNodes, downtimeCalculator, lacksQuorum, offlineNodeNameByDeparture } =
+    context;
   const rate = (event: ClusterEvent) =>
     event.kind === 'quorum' && belongsToClusterStop(event, events, countNodes)
       ? 1
@@ -259,6 +274,7 @@ function summarize(
     level: importance > 3 ? 'bad' : importance === 3 ? 'warning' : '',
     firstEventAt: events[0]?.time ?? time,
     lastEventAt: Math.max(events.at(-1)?.time ?? time, entries.at(-1)?.time ?? time),
+    quorumLosses: listQuorumLosses(events, context),
     downtimes,
     unmeasuredServiceNames,
     offlineNodeNames,

@@ -5,6 +5,10 @@ import {
   type Incident,
 } from '../../history/incidents/incidents.ts';
 import {
+  describeQuorumLoss,
+  type QuorumLoss,
+} from '../../history/incidents/quorum-losses.ts';
+import {
   formatRfc3339Time,
   type ReportOriginJsonV1,
   serializeReportOriginV1,
@@ -36,6 +40,8 @@ export interface IncidentJsonV1 {
   readonly offlineNodes: readonly string[];
   /** The reporting node has no quorum, so `offlineNodes` may be running. Absent if not. */
   readonly unreachable?: true | undefined;
+  /** The losses of quorum whose duration is known, oldest first. Absent up to version 1.1.0. */
+  readonly quorumLosses?: readonly QuorumLossJsonV1[];
   readonly downtimes: readonly {
     readonly service: string;
     readonly startedAt: string;
@@ -52,6 +58,20 @@ export interface IncidentJsonV1 {
     readonly text: string;
     readonly detail?: string | undefined;
   }[];
+}
+
+/** A time without quorum, in the JSON of `history`. */
+interface QuorumLossJsonV1 {
+  /** The nodes that are known to have had no quorum. Absent if the whole cluster had none. */
+  readonly nodes?: readonly string[] | undefined;
+  readonly startedAt: string;
+  readonly seconds: number;
+  readonly ongoing: boolean;
+  /** The loss lasted for at most `seconds`. Absent if all of it was observed. */
+  readonly upperBound?: true | undefined;
+  /** All links of these nodes were down at some moment. Absent unless the events show it. */
+  readonly allLinksDown?: true | undefined;
+  readonly text: string;
 }
 
 const SEVERITY_BY_LEVEL: Readonly<
@@ -83,11 +103,12 @@ export function serializeHistoryV1(
 }
 
 const lastsUntil = (
-  { lastEventAt, offlineNodeNames, downtimes }: Incident,
+  { lastEventAt, offlineNodeNames, quorumLosses, downtimes }: Incident,
   timeMs: number,
 ): boolean =>
   lastEventAt >= timeMs ||
   offlineNodeNames.length > 0 ||
+  quorumLosses.some(({ isOngoing }) => isOngoing) ||
   downtimes.some(
     ({ isStillDown, startedAt, durationMs }) =>
       isStillDown || startedAt + durationMs >= timeMs,
@@ -102,6 +123,7 @@ const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
   offlineNodes: incident.offlineNodeNames,
   unreachable:
     (incident.lacksQuorum && incident.offlineNodeNames.length > 0) || undefined,
+  quorumLosses: incident.quorumLosses.map(serializeQuorumLoss),
   downtimes: incident.downtimes.map((downtime) => ({
     service: downtime.serviceName,
     startedAt: formatRfc3339Time(downtime.startedAt),
@@ -118,4 +140,14 @@ const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
     text,
     detail: detail || undefined,
   })),
+});
+
+const serializeQuorumLoss = (loss: QuorumLoss): QuorumLossJsonV1 => ({
+  nodes: loss.nodeNames,
+  startedAt: formatRfc3339Time(loss.startedAt),
+  seconds: Math.round(loss.durationMs / 1000),
+  ongoing: loss.isOngoing,
+  upperBound: loss.isUpperBound || undefined,
+  allLinksDown: loss.wereAllLinksDown || undefined,
+  text: describeQuorumLoss(loss),
 });

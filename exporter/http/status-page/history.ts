@@ -11,6 +11,7 @@ import {
   type Incident,
   type IncidentTimelineEntry,
 } from '../../history/incidents/incidents.ts';
+import { summarizeQuorumLosses } from '../../history/incidents/quorum-losses.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
 import { type Html, html } from './html.ts';
 
@@ -84,7 +85,8 @@ function renderIncident(
   nowMs: number,
 ): Html {
   const { title, time, level, impact, keyEntries, entries, downtimes } = incident;
-  const heading = html`<time datetime="${new Date(time).toISOString()}">${formatShortTime(time, nowMs)}</time> <span class="${level}">${title}</span>`;
+  const quorum = summarizeQuorumLosses(incident.quorumLosses);
+  const heading = html`<time datetime="${new Date(time).toISOString()}">${formatShortTime(time, nowMs)}</time> <span class="${level}">${title}</span>${quorum && html` <small class="quorum">${quorum}${impact && ';'}</small>`}`;
   if (entries.length === 1 && downtimes.length === 0)
     return html`<p>${heading} <small>${impact || entries[0]?.detail}</small></p>`;
   const id = `incident-${incident.firstEventAt}`;
