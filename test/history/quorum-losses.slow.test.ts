@@ -136,3 +136,11 @@ test.each<[string, string, RegExp]>([
     ]);
   },
 );
+
+test('a loss whose records have been closed keeps its events, and gets no duration', async () => {
+  const cluster = await play(
+    `${SPLIT}, heal, 1 h, shutDown 3, removeNode 3, 5 min, 5 min`,
+  );
+  expect(await cluster.getIncidents(1)).toContain('01:00 Quorum lost');
+  expect(await listLosses(cluster)).toEqual([]);
+});

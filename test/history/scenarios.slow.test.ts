@@ -391,7 +391,7 @@ test('the downtime of a service does not change when the crashed node returns', 
   await cluster.poll();
   const downtime = '31 services down for up to 28 s';
   expect(await getAgreedIncidents(cluster)).toEqual([
-    `01:00 node1 left unexpectedly ${downtime}, node1 is still offline`,
+    `01:00 node1 left unexpectedly ${downtime}; node1 is still offline`,
   ]);
   await cluster.run('5 min, boot 1');
   expect(await getAgreedIncidents(cluster)).toEqual([
@@ -513,7 +513,7 @@ test('after a two-node split, the node that was reset is the one reported as fai
   await cluster.poll();
   const downtime = 'web down for at most 30 s';
   expect(await getAgreedIncidents(cluster)).toEqual([
-    `03:00 node2 left unexpectedly ${downtime}, node2 is still offline`,
+    `03:00 node2 left unexpectedly ${downtime}; node2 is still offline`,
   ]);
   await cluster.run('heal, boot 2');
   expect(await getAgreedIncidents(cluster)).toEqual([
