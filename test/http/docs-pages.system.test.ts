@@ -37,7 +37,7 @@ const runShell = (script: string): string =>
 
 /** Lists the links to the manual in some files, after the `sed` command of the manual. */
 function listLinks(files: string): string[] {
-  const [, expression] = /sed -i ('s\|https.*') corosync/.exec(MANUAL) ?? [];
+  const [, expression] = /sed -i ('.*https.*') corosync/.exec(MANUAL) ?? [];
   const text = runShell(`sed ${expression} ${files} | grep node1:15405/docs`);
   const links = text
     .replaceAll('node1:15405', address)
