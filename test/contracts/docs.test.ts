@@ -115,6 +115,14 @@ test('the runbook links of all releases resolve', () => {
   );
 });
 
+test('every runbook that stops Corosync says to release the DLM lockspaces', () => {
+  const stopping = read('docs/runbooks.md')
+    .split(/^## /m)
+    .filter((text) => /systemctl (stop|restart|mask --now) corosync(?!-)/.test(text));
+  expect(stopping).not.toEqual([]);
+  for (const text of stopping) expect(text).toContain('(#release-dlm-lockspaces)');
+});
+
 test('docs/configuration.md lists every setting', () => {
   const [, settingsSection = ''] = read('docs/configuration.md').split(
     /^\| setting \|/m,
