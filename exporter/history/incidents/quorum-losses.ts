@@ -4,6 +4,7 @@ import {
   getDepartureKind,
   getReturnTime,
   isNodeDeparture,
+  type NodeDepartureEvent,
   type PeriodWithoutQuorum,
 } from '../../model/event.ts';
 import { formatSecondsExactly } from '../../model/event-text.ts';
@@ -43,6 +44,9 @@ export function listQuorumLosses(
   { now, lacksQuorum, linkNumbers }: QuorumLossInputs,
 ): readonly QuorumLoss[] {
   const losses: QuorumLoss[] = [];
+  const crashesAndStops = events
+    .filter(isNodeDeparture)
+    .filter((each) => ['crashed', 'shutDown'].includes(getDepartureKind(each)));
   for (const period of events.flatMap((event) => event.periodsWithoutQuorum ?? [])) {
     const { node, startedAt, durationMs, isUpperBound } = period;
     if (durationMs === undefined && !lacksQuorum) continue;
@@ -53,7 +57,8 @@ export function listQuorumLosses(
       isOngoing: durationMs === undefined,
       isUpperBound,
       wereAllLinksDown:
-        !wasPeerOff(period, events) && wereAllLinksDown(period, events, linkNumbers),
+        !wasPeerOff(period, crashesAndStops) &&
+        wereAllLinksDown(period, events, linkNumbers),
     };
     const similar = losses.find((other) => canShareEntry(other, loss));
     if (node && similar?.nodeNames)
@@ -77,18 +82,15 @@ const canShareEntry = (a: QuorumLoss, b: QuorumLoss): boolean =>
 /** The links to a node that has crashed or stopped are down too, but say nothing about the network. */
 const wasPeerOff = (
   { node, memberIds, startedAt, durationMs = Infinity }: PeriodWithoutQuorum,
-  events: readonly ClusterEvent[],
+  crashesAndStops: readonly NodeDepartureEvent[],
 ): boolean =>
   node !== undefined &&
-  events
-    .filter(isNodeDeparture)
-    .some(
-      (departure) =>
-        ['crashed', 'shutDown'].includes(getDepartureKind(departure)) &&
-        memberIds.includes(getDepartedNode(departure).id) &&
-        departure.time < startedAt + durationMs &&
-        getReturnTime(departure) > startedAt,
-    );
+  crashesAndStops.some(
+    (departure) =>
+      memberIds.includes(getDepartedNode(departure).id) &&
+      departure.time < startedAt + durationMs &&
+      getReturnTime(departure) > startedAt,
+  );
 
 /** Whether all links between the members, or from `node` to them, were down at the same time. */
 function wereAllLinksDown(
