@@ -126,8 +126,10 @@ export class Exporter {
     const mainSeries = last?.body
       .split('\n')
       .filter((line) => /^corosync_(up|down|library_c|quorum|sync|member)/.test(line));
+    const exit = this.process.signalCode ?? this.process.exitCode;
+    const state = exit === null ? 'is running' : `has ended with ${exit}`;
     throw new Error(
-      `The condition was not met on node${this.nodeid} within ${timeoutMs} ms:\n${this.logLines.join('\n')}\n${mainSeries?.join('\n')}`,
+      `The condition was not met on node${this.nodeid} within ${timeoutMs} ms. The exporter ${state}:\n${this.logLines.join('\n')}\n${mainSeries?.join('\n')}`,
     );
   }
 
