@@ -1,4 +1,4 @@
-import { defineConfig } from 'vitest/config';
+import { defaultExclude, defineConfig } from 'vitest/config';
 
 const withoutRoot = {
   // On a busy machine, the first test of a file also waits for its imports.
@@ -33,7 +33,11 @@ export default defineConfig({
           isolate: false,
           setupFiles: ['test/support/reset-worker.ts'],
           include: ['test/**/*.test.ts'],
-          exclude: ['test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
+          exclude: [
+            ...defaultExclude,
+            'test/**/*.slow.test.ts',
+            'test/**/*.system.test.ts',
+          ],
         },
       },
       {
@@ -47,7 +51,7 @@ export default defineConfig({
           ...withRoot,
           name: 'system',
           include: ['test/**/*.system.test.ts'],
-          exclude: [LARGE_CLUSTER_TEST],
+          exclude: [...defaultExclude, LARGE_CLUSTER_TEST],
           sequence: { groupOrder: 1 },
         },
       },
