@@ -1,4 +1,4 @@
-import { defineConfig } from 'vitest/config';
+import { defaultExclude, defineConfig } from 'vitest/config';
 
 // The unit tests whose paths begin with a word of MUTATION_TESTS. Many errors make a test
 // wait forever, so the timeouts are short.
@@ -10,6 +10,6 @@ export default defineConfig({
     isolate: false,
     setupFiles: ['test/support/reset-worker.ts'],
     include: process.env.MUTATION_TESTS?.split(' ').map((path) => `${path}*.test.ts`),
-    exclude: ['test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
+    exclude: [...defaultExclude, 'test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
   },
 });
