@@ -13,7 +13,7 @@ import type { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { runMayRebootOnNode } from '../lab/may-reboot.ts';
 import { pollUntil } from '../lab/processes.ts';
-import { readHistoryFile, readIncidentTitles } from './lab-history.ts';
+import { hasHistoryFile, readHistoryFile, readIncidentTitles } from './lab-history.ts';
 
 // Each way in which a node can go away, on a real cluster. RUNS repeats them.
 
@@ -40,7 +40,10 @@ const waitForMetric = (site: ClusterStack, id: number, pattern: RegExp) =>
   );
 
 const waitUntilStored = ({ lab }: ClusterStack, id: number, text: string) =>
-  waitFor(text, () => readHistoryFile(lab, id).includes(text));
+  waitFor(
+    text,
+    () => hasHistoryFile(lab, id) && readHistoryFile(lab, id).includes(text),
+  );
 
 const createResource = (xml: string) =>
   `cibadmin --create --scope resources --xml-text '${xml}'`;
@@ -229,7 +232,8 @@ describe.concurrent('every node explains', {
             })
             .toMatch(title);
       } catch (error) {
-        for (const id of ALL) console.log(readHistoryFile(lab, id));
+        for (const id of ALL)
+          console.log(hasHistoryFile(lab, id) && readHistoryFile(lab, id));
         for (const { process, logLines } of exporters)
           console.log(process.exitCode, process.signalCode, logLines);
         throw error;

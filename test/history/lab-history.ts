@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import {
@@ -13,6 +13,10 @@ import type { Lab } from '../lab/lab.ts';
 /** Returns the contents of a node's history file. */
 export const readHistoryFile = (lab: Lab, nodeid: number): string =>
   readFileSync(join(lab.node(nodeid).stateDir, HISTORY_FILE_NAME), 'utf8');
+
+/** Whether a node has a history file. A new exporter can answer scrapes before its first write. */
+export const hasHistoryFile = (lab: Lab, nodeid: number): boolean =>
+  existsSync(join(lab.node(nodeid).stateDir, HISTORY_FILE_NAME));
 
 /** Returns the last membership record that a node has stored in its current boot. */
 function readCurrentRecord(lab: Lab, nodeid: number): MembershipRecord | undefined {
