@@ -58,7 +58,11 @@ const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncUnreachableR
  */
 export type LocalCorosyncSnapshot = Omit<
   CorosyncState,
-  keyof PeerExportersState | keyof DuplicateNodeIdState | 'historyStartedAt' | 'events'
+  | keyof PeerExportersState
+  | keyof DuplicateNodeIdState
+  | 'historyStartedAt'
+  | 'events'
+  | 'measureQuorumPeriods'
 >;
 
 /** The result of one read of Corosync. */

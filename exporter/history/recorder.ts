@@ -5,7 +5,7 @@ import type {
   LocalCorosyncSnapshot,
 } from '../corosync/snapshot-reader.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import type { ClusterEvent } from '../model/event.ts';
+import type { ClusterEvent, QuorumPeriodsByEvent } from '../model/event.ts';
 import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
 import type { RebootLockState } from '../model/peers.ts';
@@ -18,7 +18,7 @@ import type {
 import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { EventHistory, type EventHistoryOptions } from './history.ts';
-import { addPeriodsWithoutQuorum } from './incidents/quorum-periods.ts';
+import { measureQuorumPeriods } from './incidents/quorum-periods.ts';
 import { CleanShutdownDetector } from './recording/clean-shutdown.ts';
 import { CorosyncChangeDetector } from './recording/corosync-changes.ts';
 import { CorosyncExitDetector } from './recording/corosync-exit.ts';
@@ -63,9 +63,9 @@ export class HistoryRecorder {
   readonly #exits: CorosyncExitDetector;
   readonly #corosyncChanges = new CorosyncChangeDetector();
   readonly #joinsGroups: boolean;
-  readonly #addPeriodsCached: (
+  readonly #deferQuorumPeriods: (
     timeline: readonly ClusterEvent[],
-  ) => readonly ClusterEvent[];
+  ) => () => QuorumPeriodsByEvent;
 
   constructor(options: HistoryRecorderOptions) {
     const { store = new HistoryStore() } = options;
@@ -75,9 +75,10 @@ export class HistoryRecorder {
     this.#guard = guard;
     this.#joinsGroups = options.joinsGroups;
     // The timeline is a new array whenever the records have changed.
-    this.#addPeriodsCached = memoizeLast((timeline: readonly ClusterEvent[]) =>
-      addPeriodsWithoutQuorum(timeline, store.records, history.resolveNode),
-    );
+    this.#deferQuorumPeriods = memoizeLast((timeline: readonly ClusterEvent[]) => {
+      const { records } = store;
+      return () => measureQuorumPeriods(timeline, records, history.resolveNode);
+    });
     this.#shutdowns = new CleanShutdownDetector(
       history,
       options.readShutdownCount,
@@ -96,11 +97,13 @@ export class HistoryRecorder {
 
   /** All retained events, newest first. */
   get events(): readonly ClusterEvent[] {
-    return (
-      this.#guard.run('timeline', () =>
-        this.#addPeriodsCached(this.#history.timeline),
-      ) ?? []
-    );
+    return this.#guard.run('timeline', () => this.#history.timeline) ?? [];
+  }
+
+  /** The events, and a function that measures their losses of quorum when a page needs them. */
+  get timeline(): Pick<CorosyncState, 'events' | 'measureQuorumPeriods'> {
+    const { events } = this;
+    return { events, measureQuorumPeriods: this.#deferQuorumPeriods(events) };
   }
 
   /** The last exception of each step that is failing. */

@@ -30,8 +30,6 @@ export type ClusterEvent = (
   readonly isLate?: boolean | undefined;
   /** For a departure, the observations that explain it. */
   readonly evidence?: AbsenceEvidence | undefined;
-  /** For a loss of quorum or an isolation. It is added for display, and never stored or sent. */
-  readonly periodsWithoutQuorum?: readonly PeriodWithoutQuorum[] | undefined;
 };
 
 /** A time in which one node, or the whole cluster, had no quorum. */
@@ -46,6 +44,12 @@ export interface PeriodWithoutQuorum {
   /** A part of this time was not observed, so the period can have been shorter. */
   readonly isUpperBound: boolean;
 }
+
+/** The periods that began with each loss of quorum or isolation of a timeline. */
+export type QuorumPeriodsByEvent = ReadonlyMap<
+  ClusterEvent,
+  readonly PeriodWithoutQuorum[]
+>;
 
 /** A moment, as the ID of a Corosync ring, such as "12/1", and the time since it formed. */
 export interface RingTime {

@@ -4,6 +4,9 @@ import { SimulatedCluster } from './simulated-cluster.ts';
 // The simulated cluster must install its mocks first.
 const { formatHistoryText } = await import('../../exporter/cli/history/text.ts');
 const { serializeHistoryV1 } = await import('../../exporter/http/api/history-v1.ts');
+const quorumPeriods = await import(
+  '../../exporter/history/incidents/quorum-periods.ts'
+);
 
 afterEach(() => vi.useRealTimers());
 
@@ -39,6 +42,18 @@ test('the command, its JSON and the page say how long the cluster had no quorum'
       new RegExp(`<summary>.*${text}.*</summary>`),
     );
   }
+});
+
+test('reading the state measures no loss, and an unchanged history is measured once', async () => {
+  const measure = vi.spyOn(quorumPeriods, 'measureQuorumPeriods');
+  const cluster = await play(`${SPLIT}, heal, 5 min`);
+  await cluster.readState(1);
+  expect(measure).not.toHaveBeenCalled();
+
+  await listLosses(cluster);
+  await listLosses(cluster);
+  expect(measure).toHaveBeenCalledOnce();
+  measure.mockRestore();
 });
 
 test.each<[string, string, RegExp]>([

@@ -119,6 +119,15 @@ describe('docs/api.md describes exactly the keys and types', () => {
 
   test('of the history', () => {
     const lostAt = NOW - 8 * HOUR_MS;
+    const loss: ClusterEvent = { time: lostAt, kind: 'quorum', quorate: false };
+    const period = {
+      node: node3,
+      memberIds: [1, 3],
+      startedAt: lostAt,
+      durationMs: 9_000,
+      isUpperBound: true,
+    };
+    const measureQuorumPeriods = () => new Map([[loss, [period]]]);
     const state = buildEventfulCluster();
     const events: ClusterEvent[] = [
       ...state.events,
@@ -137,20 +146,7 @@ describe('docs/api.md describes exactly the keys and types', () => {
         node: { id: 2, name: 'node2' },
         resources: ['vip'],
       },
-      {
-        time: lostAt,
-        kind: 'quorum',
-        quorate: false,
-        periodsWithoutQuorum: [
-          {
-            node: node3,
-            memberIds: [1, 3],
-            startedAt: lostAt,
-            durationMs: 9_000,
-            isUpperBound: true,
-          },
-        ],
-      },
+      loss,
       {
         time: lostAt,
         kind: 'links',
@@ -163,7 +159,7 @@ describe('docs/api.md describes exactly the keys and types', () => {
     ];
     const collectorErrors = { history: 'ENOSPC' };
     const history = serializeHistoryV1(
-      { ...state, events, collectorErrors },
+      { ...state, events, measureQuorumPeriods, collectorErrors },
       24 * HOUR_MS,
     );
     expect(findSchemaViolations('History', history)).toEqual([]);

@@ -51,7 +51,7 @@ const listEventsV1 = (events: readonly ClusterEvent[]): readonly object[] =>
             call: undefined,
             service: undefined,
           }
-        : { ...event, periodsWithoutQuorum: undefined },
+        : event,
     );
 
 /**

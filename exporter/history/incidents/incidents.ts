@@ -6,6 +6,7 @@ import {
   getReturnTime,
   isNodeDeparture,
   isNodeFailure,
+  type QuorumPeriodsByEvent,
 } from '../../model/event.ts';
 import { describeEvent } from '../../model/event-text.ts';
 import type { Node } from '../../model/node.ts';
@@ -87,6 +88,7 @@ export interface ClusterStateForIncidents {
   readonly time: number;
   /** The event history, newest first. */
   readonly events: readonly ClusterEvent[];
+  readonly measureQuorumPeriods?: () => QuorumPeriodsByEvent;
   /** IDs of the current members; undefined if they are unknown. */
   readonly members?: readonly number[] | undefined;
   readonly quorum?: { readonly quorate: boolean } | undefined;
@@ -128,19 +130,22 @@ interface SummaryContext extends QuorumLossInputs {
 interface GroupingInputs extends Omit<ServiceDowntimeInputs, 'events' | 'now'> {
   readonly members: readonly number[] | undefined;
   readonly nodes: readonly NodeWithLinks[] | undefined;
+  readonly measureQuorumPeriods: (() => QuorumPeriodsByEvent) | undefined;
 }
 
 /** Groups the event history into incidents, newest first. An unchanged history is grouped once. */
 export function groupEventsIntoIncidents(
-  { time, events, members, quorum, configuration }: ClusterStateForIncidents,
+  state: ClusterStateForIncidents,
   { services }: { readonly services: readonly HaService[] },
 ): readonly Incident[] {
+  const { time, events, members, quorum, configuration, measureQuorumPeriods } = state;
   const { incidents, measuredUntil } = groupCached(events, {
     services: services.map(({ names, parts }) => ({ names, parts })),
     lacksQuorum: quorum?.quorate === false,
     tokenTimeoutSeconds: configuration?.tokenTimeoutSeconds ?? 0,
     members,
     nodes: configuration?.nodes,
+    measureQuorumPeriods,
   });
   return incidents
     .map((incident) => extendOngoingDowntimes(incident, time - measuredUntil))
@@ -202,6 +207,7 @@ function group(
     downtimeCalculator,
     lacksQuorum: inputs.lacksQuorum,
     now,
+    quorumPeriods: inputs.measureQuorumPeriods?.() ?? new Map(),
     linkNumbers: [...new Set(links.map(({ number }) => number))],
     offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(events, inputs),
   };

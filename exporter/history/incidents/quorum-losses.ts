@@ -6,6 +6,7 @@ import {
   isNodeDeparture,
   type NodeDepartureEvent,
   type PeriodWithoutQuorum,
+  type QuorumPeriodsByEvent,
 } from '../../model/event.ts';
 import { formatSecondsExactly } from '../../model/event-text.ts';
 import { formatList } from '../../util/text.ts';
@@ -27,6 +28,7 @@ export interface QuorumLoss {
 /** What the losses of quorum in an incident depend on, apart from its events. */
 export interface QuorumLossInputs {
   readonly now: number;
+  readonly quorumPeriods: QuorumPeriodsByEvent;
   /** The local node is known to have no quorum now. */
   readonly lacksQuorum: boolean;
   /** The numbers of the configured links. Empty if they are unknown. */
@@ -41,13 +43,13 @@ const MAX_SUMMARIZED_LOSSES = 2;
 /** Lists the measured losses of quorum in an incident. Events and losses are ordered oldest first. */
 export function listQuorumLosses(
   events: readonly ClusterEvent[],
-  { now, lacksQuorum, linkNumbers }: QuorumLossInputs,
+  { now, quorumPeriods, lacksQuorum, linkNumbers }: QuorumLossInputs,
 ): readonly QuorumLoss[] {
   const losses: QuorumLoss[] = [];
   const crashesAndStops = events
     .filter(isNodeDeparture)
     .filter((each) => ['crashed', 'shutDown'].includes(getDepartureKind(each)));
-  for (const period of events.flatMap((event) => event.periodsWithoutQuorum ?? [])) {
+  for (const period of events.flatMap((event) => quorumPeriods.get(event) ?? [])) {
     const { node, startedAt, durationMs, isUpperBound } = period;
     if (durationMs === undefined && !lacksQuorum) continue;
     const loss: QuorumLoss = {

@@ -5,6 +5,7 @@ import {
   type ClusterEvent,
   isNodeFailure,
   type PeriodWithoutQuorum,
+  type QuorumPeriodsByEvent,
 } from '../../model/event.ts';
 import type { Node } from '../../model/node.ts';
 import { bootId } from '../clock.ts';
@@ -33,16 +34,17 @@ interface WitnessedLoss {
 }
 
 /**
- * Returns the timeline with `periodsWithoutQuorum` on each loss of quorum and each isolation whose
- * beginning the records show. `timeline` is ordered newest first.
+ * Measures each loss of quorum and each isolation whose beginning the records show. `timeline` is
+ * ordered newest first.
  */
-export function addPeriodsWithoutQuorum(
+export function measureQuorumPeriods(
   timeline: readonly ClusterEvent[],
   records: readonly MembershipRecord[],
   resolveNode: (id: number) => Node,
-): readonly ClusterEvent[] {
+): QuorumPeriodsByEvent {
+  const periodsByEvent = new Map<ClusterEvent, readonly PeriodWithoutQuorum[]>();
   if (!timeline.some((event) => isQuorumLoss(event) || isIsolation(event)))
-    return timeline;
+    return periodsByEvent;
   const { rings } = reconstructRingsFromRecords(records, new Map());
   const resolvePastNode = createPastNodeResolver(rings, resolveNode);
   // One loss of a node can have both kinds of event.
@@ -69,22 +71,23 @@ export function addPeriodsWithoutQuorum(
     });
 
   let regainedAt: number | undefined;
-  return timeline.map((event) => {
+  for (const event of timeline) {
     if (event.kind === 'quorum' && event.quorate) regainedAt = event.time;
     const lastRing = findLastQuorateRing(event, rings);
-    if (!lastRing) return event;
+    if (!lastRing) continue;
     const laterRings = rings.slice(lastRing.index + 1);
     const losses = lastRing.records
       .filter(({ nodeId }) => !isNodeFailure(event) || nodeId === event.node.id)
       .flatMap((record) => findWitnessedLoss(record, laterRings) ?? []);
-    const periodsWithoutQuorum =
+    const periods =
       isQuorumLoss(event) &&
       regainedAt !== undefined &&
       coversCluster(losses, lastRing, laterRings)
         ? [measureCluster(losses, event.time, regainedAt)]
         : measureNodes(losses, lastRing, event.time);
-    return { ...event, periodsWithoutQuorum };
-  });
+    periodsByEvent.set(event, periods);
+  }
+  return periodsByEvent;
 }
 
 const isQuorumLoss = (event: ClusterEvent): boolean =>
