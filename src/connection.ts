@@ -21,7 +21,7 @@ export type Handle = bigint & { readonly [brand]: 'handle' };
 
 /** The functions that every service has. */
 export const callsOf = (library: NativeLibrary, service: string) => ({
-  finalize: bind<[Handle]>(library, `${service}_finalize(uint64_t handle)`),
+  finalize: bind<[Handle]>(library, `${service}_finalize(uint64_t handle)`).code,
   dispatch: bind<[Handle, number]>(
     library,
     `${service}_dispatch(uint64_t handle, int dispatch_types)`,
@@ -197,7 +197,7 @@ export abstract class Connection<Event> {
   }
 
   protected finalize(): Promise<number> {
-    return this.#calls.finalize.code(this.handle);
+    return this.#calls.finalize(this.handle);
   }
 
   /** Queues a call. Beside a waiting dispatch, a frozen corosync ends it and those before it. */
@@ -307,7 +307,7 @@ export async function openHandle<Event>(
     await opening.run(() => open(handle));
   } catch (error) {
     // Some calls leave the handle open if corosync answers with an error.
-    if (handle[0]) await finalize.code(BigInt(handle[0]) as Handle);
+    if (handle[0]) await finalize(BigInt(handle[0]) as Handle);
     callbacks.release();
     throw error;
   }

@@ -292,6 +292,15 @@ describe('the order of calls', () => {
     }
   });
 
+  test('cmap connections are finalized one at a time', async () => {
+    const maps = [await Cmap.connect(), await Cmap.connect()];
+    libraries.calls.length = 0;
+    const codes = Promise.all(maps.map((map) => map.close()));
+    expect(libraries.calls).toEqual(['cmap_finalize']);
+    expect(await codes).toEqual([CS_OK, CS_OK]);
+    expect(libraries.calls).toEqual(['cmap_finalize', 'cmap_finalize']);
+  });
+
   test('concurrent get() calls return the values of their own keys', async () => {
     const cmap = await Cmap.connect();
     libraries.responses.cmap_get = async (key, value, length, type) => {
