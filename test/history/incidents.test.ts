@@ -381,6 +381,27 @@ test('the downtime of a resource that is deleted before it recovers is unknown',
   expect(incident?.unmeasuredServiceNames).toEqual(['app']);
 });
 
+test.each([
+  ['has recovered since', 1_000, 'web down for 7 s'],
+  ['had recovered before', 10_000, 'downtime of web unknown'],
+])(
+  'a failed member is deleted from a group whose other member %s',
+  (_, failedAt, impact) => {
+    const VIP = { resource: 'vip', node: 'node1' };
+    const events: ClusterEvent[] = [
+      { ...APP, time: failedAt, kind: 'failed', reason: 'error' },
+      { ...VIP, time: 9_000, kind: 'started', service: 'web' },
+      { ...VIP, time: 2_000, kind: 'stopped' },
+      { ...APP, time: 0, kind: 'started', service: 'web' },
+    ];
+    const [incident] = groupEventsIntoIncidents(
+      { time: 20_000, events: events.sort((a, b) => b.time - a.time) },
+      { services: [{ ...buildService('vip'), names: ['web'] }] },
+    );
+    expect(incident?.impact).toBe(impact);
+  },
+);
+
 test('a semicolon separates the services of an incident from its nodes', () => {
   const node = { id: 2, name: 'node2' };
   const [incident] = groupEventsIntoIncidents(

@@ -41,8 +41,11 @@ export interface ServiceDowntime {
 interface Interval {
   readonly start: number;
   readonly end: number;
-  /** `unknown`: the end was not observed. `unproven`: the resource may have kept running. */
-  readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unproven';
+  /**
+   * `unknown`: the end was not observed. `unproven`: the resource may have kept running.
+   * `gone`: it failed, and the resource manager no longer lists it.
+   */
+  readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unproven' | 'gone';
   /** The resource itself was seen to stop or fail at `start`. */
   readonly isObserved: boolean;
 }
@@ -123,7 +126,7 @@ export class ServiceDowntimeCalculator {
       );
       const durationMs = measureUnionMs(intervals);
       const isStillDown = intervals.some(({ ending }) => ending === 'stillDown');
-      if (!isStillDown && intervals.some(({ ending }) => ending === 'unknown'))
+      if (!isStillDown && intervals.some((each) => hidesEndOfDowntime(each, intervals)))
         unmeasuredServiceNames.push(serviceName);
       else if (isStillDown || durationMs >= MIN_DOWNTIME_MS)
         downtimes.push({
@@ -202,14 +205,11 @@ export class ServiceDowntimeCalculator {
           !recoveries.some(({ time }) => time >= start);
         if (isOpen && !lacksQuorum)
           return { start, end: now, ending: 'stillDown', isObserved };
-        // A resource can be deleted before it has recovered.
+        if (isOpen || hasCrashed) return { ...unmeasured, ending: 'unknown' };
         const hasFailedAndGone =
           (event.kind === 'failed' || event.kind === 'unavailable') &&
           !this.#currentResourceIds.has(part.id);
-        return {
-          ...unmeasured,
-          ending: isOpen || hasCrashed || hasFailedAndGone ? 'unknown' : 'unproven',
-        };
+        return { ...unmeasured, ending: hasFailedAndGone ? 'gone' : 'unproven' };
       });
   }
 }
@@ -329,6 +329,15 @@ function interruptsResource(
 
 const isCounted = ({ ending }: Interval): boolean =>
   ending === 'recovered' || ending === 'stillDown';
+
+/** If a failed member is deleted from a group, the recovery of the others ends the downtime. */
+const hidesEndOfDowntime = (
+  { ending, start }: Interval,
+  all: readonly Interval[],
+): boolean =>
+  ending === 'unknown' ||
+  (ending === 'gone' &&
+    !all.some((other) => other.ending === 'recovered' && other.end > start));
 
 /** Whether an interval counts towards a downtime, although no observed interval covers it. */
 const addsInferredTime = (interval: Interval, all: readonly Interval[]): boolean =>
