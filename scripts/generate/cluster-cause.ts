@@ -19,7 +19,7 @@ import { HOLD } from './rule.ts';
 const RESET_CONDITION = 'after 60 s without quorum or /etc/pve';
 const ARMED_PHRASE = `its watchdog resets it ${RESET_CONDITION}`;
 
-/** The short cause replaces a longer list of names with their number, to leave room for the fault. */
+/** The short cause replaces a longer list of names with their number. */
 const MAX_NODE_LIST_LENGTH = 60;
 
 /** The checks whose cause mentions an armed watchdog. `%[1]q` is the cluster. */
@@ -48,18 +48,18 @@ export function createClusterCauseTemplates(
   { namesReporter = false }: { readonly namesReporter?: boolean } = {},
 ): CauseTemplates {
   const listArmedNodes = [
-    '{{- $cause := "" }}{{ $nodes := "" }}',
+    '{{- $cause := "" }}{{ $watchdog := "" }}{{ $nodes := "" }}',
     `{{- $armed := query (printf "${ARMED_NODES}" $labels.cluster) }}`,
     '{{- range sortByLabel "node" $armed }}{{ $nodes = print $nodes (and $nodes ", ") .Labels.node }}{{ end }}',
   ];
   const countLongList = `{{- if and (gt (len $armed) 1) (gt (len $nodes) ${MAX_NODE_LIST_LENGTH}) }}{{ $nodes = printf "%d nodes" (len $armed) }}{{ end }}`;
   const composeCause = [
-    `{{- with $nodes }}{{ $cause = print (reReplaceAll ", ([^,]+)$" " and $1" .) " reported an armed watchdog, which resets a node ${RESET_CONDITION}" }}{{ end }}`,
+    `{{- with $nodes }}{{ $watchdog = print (reReplaceAll ", ([^,]+)$" " and $1" .) " reported an armed watchdog, which resets a node ${RESET_CONDITION}." }}{{ end }}`,
     queryCheckInfo(
       selector,
       [
         '{{- $node := or .Labels.node .Labels.instance }}',
-        `{{- with .Labels.cause }}{{ $cause = print $cause (and $cause ". ") ${namesReporter ? '$node " reports: " ' : ''}(. | ${NAME_REPORTING_NODE}) }}{{ end }}`,
+        `{{- with .Labels.cause }}{{ $cause = print ${namesReporter ? '$node " reports: " ' : ''}(. | ${NAME_REPORTING_NODE}) }}{{ end }}`,
       ].join('\n'),
     ),
   ];
@@ -68,12 +68,14 @@ export function createClusterCauseTemplates(
       ...listArmedNodes,
       countLongList,
       ...composeCause,
-      `{{- with $cause }}${SHORTEN_CAUSE}{{ end }}`,
+      // Only the quotation is shortened, so that the watchdogs do not displace the fault.
+      `{{- $watchdog }}{{ with $cause }}{{ and $watchdog " " }}${SHORTEN_CAUSE}{{ end }}`,
     ].join('\n'),
     full: [
       ...listArmedNodes,
       ...composeCause,
-      '{{- with $cause }} Cause: {{ . }}.{{ end }}',
+      '{{- if or $watchdog $cause }} Cause:{{ end }}',
+      '{{- with $watchdog }} {{ . }}{{ end }}{{ with $cause }} {{ . }}.{{ end }}',
     ].join('\n'),
   };
 }

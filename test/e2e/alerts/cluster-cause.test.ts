@@ -123,7 +123,7 @@ test('CorosyncQuorumLost names every node with an armed watchdog, and the node t
     'an idle HA manager': { nodes: [reports(MANAGER)], cause: `${MANAGER.replace('This node', 'node1')}.` },
     'a node in maintenance': { nodes: [reports('Pacemaker leaves the services on this node alone')], cause: 'Pacemaker leaves the services on node1 alone.' },
     'an idle node has no carrier': { nodes: [armed, reports('No carrier', { command: 'ip link' })], cause: `node1 ${ARMED} No carrier.`, nextStep: 'node2:15405: ip link' },
-    'a long cause': { nodes: [reports(long), armed], cause: `node2 ${ARMED} ${long}.`, short: `node2 ${ARMED}` },
+    'a long cause': { nodes: [reports(`${long}. ${long}`), armed], cause: `node2 ${ARMED} ${long}. ${long}.`, short: `node2 ${ARMED} ${long}.` },
     'many nodes': { nodes: Array(9).fill(armed), cause: `node1, node2, node3, node4, node5, node6, node7, node8 and node9 ${ARMED} No votes.`, short: `9 nodes ${ARMED} No votes.` },
   });
 });
