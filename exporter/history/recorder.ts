@@ -103,7 +103,8 @@ export class HistoryRecorder {
   /** The events, and a function that measures their losses of quorum when a page needs them. */
   get timeline(): Pick<CorosyncState, 'events' | 'measureQuorumPeriods'> {
     const { events } = this;
-    return { events, measureQuorumPeriods: this.#deferQuorumPeriods(events) };
+    const measure = this.#guard.run('quorum', () => this.#deferQuorumPeriods(events));
+    return { events, ...(measure && { measureQuorumPeriods: measure }) };
   }
 
   /** The last exception of each step that is failing. */
