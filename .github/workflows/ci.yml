@@ -43,6 +43,16 @@ jobs:
       - run: npm run build
       - run: dist/exporter/main.js --demo --once
 
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: docker build --tag corosync-exporter .
+      - run: docker run --rm --read-only --cap-drop=ALL corosync-exporter --demo --once
+
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -67,7 +77,7 @@ jobs:
 
   release:
     if: github.ref_type == 'tag'
-    needs: [test, demo, packages]
+    needs: [test, demo, image, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
