@@ -129,6 +129,13 @@ export async function testImage(): Promise<void> {
       return /^corosync_up 1$/m.test(metrics) && /^pacemaker_up 0$/m.test(metrics);
     });
 
+    await step('the demo runs in the container', () =>
+      assertMatch(
+        run('nsenter', ...node, ...podman, 'run', '--rm', ...flags, '--demo', '--once'),
+        /^corosync_membership_members 5$/m,
+      ),
+    );
+
     const start = (args: readonly string[]) =>
       spawn(
         'nsenter',
@@ -168,6 +175,12 @@ export async function testImage(): Promise<void> {
         assertMatch(runInContainer('touch /etc/corosync/new'), /Read-only file system/);
       },
     );
+    await step('the helper can be copied from the path in the manual', () => {
+      const [, path] =
+        /docker cp CONTAINER:(\S+)/.exec(readFileSync('docs/install.md', 'utf8')) ?? [];
+      run('nsenter', ...node, ...podman, 'cp', `exporter:${path}`, directory);
+      run('test', '-x', `${directory}/pacemaker-status`);
+    });
     const changed = `${readFileSync(configFile, 'utf8')}totem {\n  token: 6000\n}\n`;
     writeFileSync(`${configFile}.new`, changed);
     renameSync(`${configFile}.new`, configFile);
