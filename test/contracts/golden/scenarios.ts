@@ -399,5 +399,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('1.0.1'),
   ...createUpgradeScenarios('1.0.2'),
   ...createUpgradeScenarios('1.1.0'),
+  ...createUpgradeScenarios('1.2.0'),
   ...Object.entries(lockScenarios),
 ];

@@ -25,6 +25,7 @@ async function exposeDemo(...members: number[]): Promise<Series> {
 
 test.each([
   ['current', { CorosyncQuorumLost: 1 }],
+  ['1.2.0', { CorosyncQuorumLost: 1 }],
   ['1.1.0', { CorosyncQuorumLost: 1 }],
   ['1.0.2', { CorosyncQuorumLost: 1 }],
   ['1.0.1', { CorosyncQuorumLost: 1 }],
@@ -42,6 +43,7 @@ const NODE_ALERTS = { CorosyncNodeMissing: 1, CorosyncNodeVanished: 1 };
 
 test.each([
   ['current', NODE_ALERTS],
+  ['1.2.0', NODE_ALERTS],
   ['1.1.0', NODE_ALERTS],
   ['1.0.2', NODE_ALERTS],
   ['1.0.1', NODE_ALERTS],

@@ -13,6 +13,7 @@ const COMMITS = {
   '1.0.1': '0b688239',
   '1.0.2': 'faae7ed1',
   '1.1.0': 'e54335a0',
+  '1.2.0': '437ea639',
 } as const;
 
 /** A version from which operators upgrade to this one. */

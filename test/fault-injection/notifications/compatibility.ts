@@ -142,6 +142,7 @@ export const compatibilityScenarios: readonly NotificationScenario[] = [
   createOldRulesScenario('1.0.0', QUORUM_LOST, true),
   createOldRulesScenario('1.0.2', QUORUM_LOST, true),
   createOldRulesScenario('1.1.0', QUORUM_LOST, true),
+  createOldRulesScenario('1.2.0', QUORUM_LOST, true),
   ...[onAllNodes('0.5.0'), onAllNodes('0.6.0'), onAllNodes('0.7.0'), MIXED].map(
     (releases) => createOldExportersScenario(releases, QUORUM_FAULT, QUORUM_LOST),
   ),

@@ -117,6 +117,7 @@ export const watchdogScenarios: readonly NotificationScenario[] = [
   createSwitchFailure('the first node', [1]),
   createSwitchFailure('the other nodes', [2, 3]),
   createSwitchFailure('the other nodes, and exporters of 1.1.0', [2, 3], '1.1.0'),
+  createSwitchFailure('the other nodes, and exporters of 1.2.0', [2, 3], '1.2.0'),
   createSwitchFailure('no node', []),
   {
     name: 'watchdog: Corosync crashes on all Proxmox VE nodes, with HA guests on the last two',
