@@ -269,9 +269,25 @@ export const CorosyncMembershipUnknown = defineCheck({
   },
   legacy: ['Corosync', 'does not say which nodes are here'],
   needs: [],
-  uses: ['members'],
-  *find({ members }, check) {
+  uses: ['members', 'failingDispatches'],
+  *find({ members, failingDispatches }, check) {
     if (members !== undefined) return;
+    if (failingDispatches?.includes('quorum')) {
+      yield createProblem(
+        check,
+        {},
+        {
+          cause: "the exporter cannot read Corosync's quorum events",
+          command: 'corosync-quorumtool -s',
+          rebootRefusal: {
+            permanent: false,
+            nextStep:
+              'Ask again in a minute. If this repeats, run: corosync-exporter doctor',
+          },
+        },
+      );
+      return;
+    }
     yield createProblem(
       check,
       {},

@@ -2,6 +2,8 @@ import type { Connection } from '../../src/connection.ts';
 import { CorosyncError, CsError, csErrorName, DispatchMode } from '../../src/index.ts';
 import { log } from '../util/log.ts';
 import type { CommonConnectionMethodName } from './client.ts';
+import { FailureStreak } from './failure-streak.ts';
+import { awaitOrAbandonCall } from './hung-calls.ts';
 import { type IpcEvent, logDispatchedEvents, logFailedCall } from './ipc-log.ts';
 
 /** The values of the label `library`: one for each IPC connection that has metrics. */
@@ -20,6 +22,8 @@ export type ConnectionName = (typeof connectionNames)[number];
 export interface IpcConnectionsState {
   /** The connections that are open now. */
   readonly connected: readonly ConnectionName[];
+  /** The connections whose events cannot be read now. `cpg` includes that of the reboot lock. */
+  readonly failingDispatches?: readonly ConnectionName[];
   readonly connectionStats: Readonly<Record<ConnectionName, ConnectionStats>>;
 }
 
@@ -37,13 +41,18 @@ export interface ConnectionStats {
 /** How a `ReconnectingIpcConnection` connects to its Corosync service and handles its events. */
 export interface IpcConnectionCallbacks<Conn, Event> {
   connect(): Promise<Conn>;
+  /** Corosync can run without this service, so a failure to connect is no fault. */
+  readonly isOptional?: boolean;
   /**
    * Prepares each new connection. It runs once, before the connection is used for any other
    * request.
    */
   setUp?(connection: Conn): Promise<void> | void;
-  /** Receives the dispatched events, in order. */
-  handle?(event: Event): void;
+  /**
+   * Receives the dispatched events, in order. `heldBackMs` says for how long the dispatches had
+   * been failing, if they had.
+   */
+  handle?(event: Event, heldBackMs: number | undefined): void;
 }
 
 const RECONNECT_DELAY_MS = 1_000;
@@ -52,11 +61,6 @@ const RECONNECT_DELAY_MS = 1_000;
  * usual delay, because Corosync logs an error for each refusal.
  */
 const REFUSED_RECONNECT_DELAY_MS = 30_000;
-/**
- * How long a call may hang on a dead connection before the process exits. Every call
- * except cpg_iteration_next notices within two seconds that Corosync is gone.
- */
-const HUNG_CALL_TIMEOUT_MS = 5_000;
 /**
  * How long a request to Corosync must have been running before `abortIfStalled()` shuts its
  * connection down.
@@ -75,6 +79,14 @@ const REFUSAL_CODES: ReadonlySet<number> = new Set([
   CsError.CS_ERR_NO_SPACE,
   CsError.CS_ERR_NO_MEMORY,
 ]);
+/**
+ * Result codes of a connection attempt that are no fault of the library. Corosync lacks the
+ * service, or `CorosyncConnectionFailed` reports them.
+ */
+const UNAVAILABLE_CODES: ReadonlySet<number> = new Set([
+  ...REFUSAL_CODES,
+  CsError.CS_ERR_NOT_EXIST,
+]);
 
 /**
  * An IPC connection to one Corosync service. It connects on first use, reconnects after a
@@ -85,6 +97,7 @@ export class ReconnectingIpcConnection<
   Event extends IpcEvent,
 > {
   readonly name: ConnectionName;
+  readonly failures = new FailureStreak();
   readonly #options: IpcConnectionCallbacks<Conn, Event>;
   #connection: Conn | undefined;
   /**
@@ -92,7 +105,8 @@ export class ReconnectingIpcConnection<
    * callback started.
    */
   #activeTask: { readonly connection: Conn; readonly startedAt: number } | undefined;
-  #hungCallTimer: NodeJS.Timeout | undefined;
+  /** Limits the wait for the running task, once its connection is dead. */
+  #limitWaitForTask: (() => void) | undefined;
   #retryAt = 0;
   #connectErrorCode: number | undefined;
   /**
@@ -102,7 +116,9 @@ export class ReconnectingIpcConnection<
   #queue: Promise<unknown> = Promise.resolve();
   #connects = 0;
   #dispatches = 0;
-  #hasDispatchFailed = false;
+  #lastDispatchCode: number = CsError.CS_OK;
+  /** Since when the dispatches on the open connection have failed, on the monotonic clock. */
+  #dispatchFailingSince: number | undefined;
   #dispatchErrors: ConnectionStats['dispatchErrors'] = {};
   #callErrors: ConnectionStats['callErrors'] = {};
 
@@ -120,9 +136,19 @@ export class ReconnectingIpcConnection<
     return this.#connectErrorCode;
   }
 
-  /** Whether the last dispatch has failed, so that events can still be queued. */
+  /** Whether the last dispatch on the open connection has failed, so that events can be queued. */
   get hasDispatchFailed(): boolean {
-    return this.#hasDispatchFailed;
+    return this.#dispatchFailingSince !== undefined;
+  }
+
+  /** Whether the events cannot be read, or the calls keep failing. */
+  get isFailing(): boolean {
+    return this.hasDispatchFailed || this.failures.lastingFailure !== undefined;
+  }
+
+  /** Whether the last attempt to connect or to dispatch has failed, and is yet to be repeated. */
+  get awaitsRetry(): boolean {
+    return !this.connected || this.#lastDispatchCode !== CsError.CS_OK;
   }
 
   /** The earliest time for the next connection attempt, on the monotonic clock. */
@@ -147,10 +173,10 @@ export class ReconnectingIpcConnection<
 
   /**
    * Runs a task on the connection, after all earlier tasks. Resolves to undefined if there
-   * is no connection, or if a call to Corosync fails.
+   * is no connection, or if a call to Corosync fails or is abandoned.
    */
   use<T>(task: (connection: Conn) => Promise<T>): Promise<T | undefined> {
-    const result = this.#queue.then(() => this.#run(task));
+    const result = this.#queue.then(() => this.#runOrAbandon(task));
     this.#queue = result.catch(() => {});
     return result;
   }
@@ -181,13 +207,34 @@ export class ReconnectingIpcConnection<
     const { code, events } = connection.dispatch(DispatchMode.CS_DISPATCH_ALL);
     this.#dispatches += 1;
     logDispatchedEvents(this.name, events);
-    this.#hasDispatchFailed = code !== CsError.CS_OK;
-    if (this.#hasDispatchFailed) {
-      log.debug('Dispatch failed', { library: this.name, code: csErrorName(code) });
-      this.#dispatchErrors = addError(this.#dispatchErrors, code);
-    }
+    const failingSince = this.#dispatchFailingSince;
+    const heldBackMs =
+      failingSince === undefined ? undefined : performance.now() - failingSince;
+    this.#noteDispatchResult(code);
     if (isDead || FATAL_CODES.has(code)) this.#drop(connection);
-    for (const event of events) this.#options.handle?.(event);
+    for (const event of events) this.#options.handle?.(event, heldBackMs);
+  }
+
+  #noteDispatchResult(code: number): void {
+    this.#lastDispatchCode = code;
+    if (code === CsError.CS_OK) {
+      this.#dispatchFailingSince = undefined;
+      return;
+    }
+    this.#dispatchFailingSince ??= performance.now();
+    log.debug('Dispatch failed', { library: this.name, code: csErrorName(code) });
+    this.#dispatchErrors = addError(this.#dispatchErrors, code);
+    const service = this.name === 'cmap_stats' ? 'cmap' : this.name;
+    this.failures.add({ call: `${service}_dispatch`, code });
+  }
+
+  #runOrAbandon<T>(task: (connection: Conn) => Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      const result = this.#run(task);
+      result.then(resolve, reject);
+      this.#limitWaitForTask = () =>
+        void awaitOrAbandonCall(this.name, result).then(() => resolve(undefined));
+    });
   }
 
   async #run<T>(task: (connection: Conn) => Promise<T>): Promise<T | undefined> {
@@ -201,16 +248,18 @@ export class ReconnectingIpcConnection<
       if (!(error instanceof CorosyncError)) throw error;
       logFailedCall(this.name, error);
       this.#countCallError(error);
+      const isUnavailable =
+        !connection && (this.#options.isOptional || UNAVAILABLE_CODES.has(error.code));
+      if (!isUnavailable) this.failures.add(error);
       // A last dispatch handles the events that the library still delivers, and counts its
       // result code, as if the poll loop had been the first to notice the failure.
       if (connection && connection === this.#connection && FATAL_CODES.has(error.code))
         this.#dispatch(connection, { isDead: true });
       return undefined;
     } finally {
-      this.#activeTask = undefined;
-      clearTimeout(this.#hungCallTimer);
+      if (connection === this.#connection) this.#activeTask = undefined;
       // The connection was dropped while the task was using it.
-      if (connection !== this.#connection) await connection?.close();
+      else await connection?.close();
     }
   }
 
@@ -244,13 +293,10 @@ export class ReconnectingIpcConnection<
   /** Forgets a dead connection at once, and closes it when its last call has returned. */
   #drop(connection: Conn): void {
     this.#connection = undefined;
-    if (this.#activeTask === undefined) {
-      void connection.close();
-      return;
-    }
-    this.#hungCallTimer = setTimeout(() => {
-      throw new Error(`A call to Corosync's ${this.name} service never returned`);
-    }, HUNG_CALL_TIMEOUT_MS);
+    this.#dispatchFailingSince = undefined;
+    if (this.#activeTask === undefined) void connection.close();
+    else this.#limitWaitForTask?.();
+    this.#activeTask = undefined;
   }
 
   #countCallError({ call, code }: CorosyncError): void {

@@ -18,6 +18,7 @@ import type {
 } from './client.ts';
 import { subscribeToConfigChanges } from './config-reader.ts';
 import { type IpcConnectionsState, ReconnectingIpcConnection } from './connection.ts';
+import { LastingFailureDetector } from './lasting-failures.ts';
 
 const FLOW_CONTROL_POLL_INTERVAL_MS = 50;
 
@@ -28,7 +29,8 @@ export interface CorosyncSessionListener {
    * event.
    */
   onQuorumConnected?(hasQuorumProvider: boolean): void;
-  onQuorumEvent?(event: QuorumEvent): void;
+  /** `heldBackMs` says for how long the dispatches had been failing, if they had. */
+  onQuorumEvent?(event: QuorumEvent, heldBackMs: number | undefined): void;
   /** `drain()` has found the quorum connection dead: Corosync has exited. */
   onQuorumDisconnected?(): void;
   /**
@@ -71,6 +73,7 @@ export class CorosyncSession {
   readonly lockGroup: ReconnectingIpcConnection<CpgConnection, CpgEvent>;
   /** Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. */
   readonly joinsGroups: boolean;
+  readonly lastingFailures: LastingFailureDetector;
   readonly #client: CorosyncClient;
   readonly #guard: NamedStepExceptionGuard;
   readonly #listeners: CorosyncSessionListener[] = [];
@@ -99,15 +102,19 @@ export class CorosyncSession {
           TrackFlags.CS_TRACK_CURRENT | TrackFlags.CS_TRACK_CHANGES,
         );
       },
-      handle: (event) => {
+      handle: (event, heldBackMs) => {
         // Corosync notifies CPG groups before quorum clients. Keeping that order shows
         // whether an exporter left its group before its node left the ring.
         this.cpg.drain();
-        this.#notify('onQuorumEvent', (listener) => listener.onQuorumEvent?.(event));
+        this.#notify('onQuorumEvent', (listener) =>
+          listener.onQuorumEvent?.(event, heldBackMs),
+        );
       },
     });
     this.votequorum = new ReconnectingIpcConnection('votequorum', {
       connect: () => client.votequorum(),
+      // The quorum provider can be another one, such as corosync_ykd.
+      isOptional: true,
     });
     this.cpg = new ReconnectingIpcConnection('cpg', {
       connect: () => client.cpg(),
@@ -144,6 +151,7 @@ export class CorosyncSession {
           listener.onLockGroupEvent?.(event),
         ),
     });
+    this.lastingFailures = new LastingFailureDetector(this.#all);
   }
 
   /** The state and counters of all connections except that of the reboot lock. */
@@ -151,6 +159,9 @@ export class CorosyncSession {
     return {
       connected: this.#reported
         .filter((each) => each.connected)
+        .map(({ name }) => name),
+      failingDispatches: this.#all
+        .filter((each) => each.hasDispatchFailed)
         .map(({ name }) => name),
       connectionStats: {
         quorum: this.quorum.stats,
@@ -186,7 +197,7 @@ export class CorosyncSession {
   drain(): void {
     const wasConnected = this.quorum.connected;
     this.#drainedHandlers.clear();
-    for (const connection of [...this.#reported, this.lockGroup]) connection.drain();
+    for (const connection of this.#all) connection.drain();
     if (wasConnected && !this.quorum.connected) {
       this.#flowControl?.close();
       this.#notify('onQuorumDisconnected', (listener) =>
@@ -233,6 +244,10 @@ export class CorosyncSession {
   /** The connections that appear in the metrics, in the order in which they are drained. */
   get #reported() {
     return [this.quorum, this.votequorum, this.cpg, this.cmap, this.stats] as const;
+  }
+
+  get #all() {
+    return [...this.#reported, this.lockGroup] as const;
   }
 
   /** The connections that are normally quiet, and whose events are handled at once. */

@@ -21,6 +21,7 @@ import type {
   CorosyncDetailReaderFactory,
   CorosyncDetails,
 } from './detail-reader.ts';
+import { HUNG_CALL_TIMEOUT_MS } from './hung-calls.ts';
 import { logFailedCall } from './ipc-log.ts';
 import { CorosyncLivenessTracker } from './liveness.ts';
 import { MembershipTracker } from './membership.ts';
@@ -140,6 +141,9 @@ export class CorosyncSnapshotReader {
   /** votequorum's flags at the last probe. */
   #flags: number | undefined;
   #lastReadAt = Number.NEGATIVE_INFINITY;
+  /** When the last probe began, or Corosync was found to have exited, if that was later. */
+  #unansweredSince = 0;
+  #quorumEventCount = 0;
 
   readonly #probeLiveness = withFreshResult(
     () => this.#askQuorum(),
@@ -210,7 +214,7 @@ export class CorosyncSnapshotReader {
 
   /** The quorum state in Corosync's last notification, which can be newer than a snapshot. */
   get isQuorate(): boolean {
-    return this.#membership.quorate ?? false;
+    return this.#membership.quorum.quorate ?? false;
   }
 
   /** Returns the node with this ID, named as in the configuration. */
@@ -239,6 +243,8 @@ export class CorosyncSnapshotReader {
     const since = performance.now();
     this.#lastReadAt = since;
     const detailsUntil = until - FILE_RESERVE_MS;
+    const { lastingFailures } = this.#session;
+    const failuresBefore = lastingFailures.countsAfterLastRead;
     const probed = await this.#probeAndDrain(since);
     // During a membership change, no request may be sent except to votequorum.
     const wasSyncing =
@@ -252,6 +258,9 @@ export class CorosyncSnapshotReader {
     const response = this.#liveness.outage ? undefined : probed;
     const syncing = response !== undefined && (wasSyncing || this.#isSyncing);
     if (syncing) this.#session.abortStalledRequests();
+    if (!response) lastingFailures.noteOutage();
+    else if (syncing) lastingFailures.noteMembershipChange();
+    else lastingFailures.noteCompleteRead(failuresBefore);
     const details: CorosyncDetails = {};
     const errors: unknown[] = [];
     for (const result of results) {
@@ -267,10 +276,17 @@ export class CorosyncSnapshotReader {
     return { snapshot: { ...snapshot, offlineNode }, errors };
   }
 
-  /** False from an exception in a quorum event until the next event of the same kind. */
+  /**
+   * False while the quorum events cannot be read, and from an exception in one of them until
+   * the next event of the same kind.
+   */
   get #isMembershipKnown(): boolean {
     const { guard } = this.#options;
-    return !guard.isFailing('nodelist') && !guard.isFailing('quorum');
+    return (
+      !this.#session.quorum.hasDispatchFailed &&
+      !guard.isFailing('nodelist') &&
+      !guard.isFailing('quorum')
+    );
   }
 
   get #isSyncing(): boolean {
@@ -278,7 +294,8 @@ export class CorosyncSnapshotReader {
   }
 
   get #isConfigCurrent(): boolean {
-    return this.#config.isCurrent && this.#session.cmap.connected;
+    const { cmap } = this.#session;
+    return this.#config.isCurrent && cmap.connected && !cmap.hasDispatchFailed;
   }
 
   #createSessionListener(): CorosyncSessionListener {
@@ -286,13 +303,20 @@ export class CorosyncSnapshotReader {
       onQuorumConnected: (hasProvider) => {
         this.#membership.handleReconnect(this.#localId, hasProvider);
       },
-      onQuorumEvent: (event) => {
-        this.#options.guard.run(event.kind, () => this.#membership.handle(event));
+      onQuorumEvent: (event, heldBackMs) => {
+        this.#quorumEventCount += 1;
+        this.#options.guard.run(event.kind, () =>
+          this.#membership.handle(event, heldBackMs),
+        );
         // The members' addresses are in cmap, and a reload may have just added them.
         this.#config.invalidateMembers();
       },
       // Corosync might be running again before the next probe.
-      onQuorumDisconnected: () => this.#liveness.recordProbe('stopped'),
+      onQuorumDisconnected: () => {
+        this.#unansweredSince = performance.now();
+        this.#liveness.recordProbe('stopped');
+        this.#session.lastingFailures.noteOutage();
+      },
       onCmapConnected: () => this.#config.reset(),
       onConfigChange: ({ key }) => this.#config.handleChange(key),
     };
@@ -303,17 +327,44 @@ export class CorosyncSnapshotReader {
    * events are at least as recent as the response.
    */
   async #probeAndDrain(since: number): Promise<ProbeResponse | undefined> {
+    const session = this.#session;
+    const eventCount = this.#quorumEventCount;
     const response = await this.#probeLiveness(since);
+    if (response === TIMED_OUT) {
+      session.drain();
+      this.#liveness.recordProbe(this.#classifyTimeout());
+      return undefined;
+    }
     this.#liveness.recordProbe(this.#classifyOutage(response));
-    this.#session.drain();
-    return response === TIMED_OUT ? undefined : response;
+    session.drain();
+    // An event since the request can be newer than the response. During a membership change,
+    // the response is provisional.
+    if (
+      response &&
+      session.quorum.hasDispatchFailed &&
+      eventCount === this.#quorumEventCount &&
+      !session.isHoldingRequests
+    )
+      this.#membership.quorum.handleProbe(response.quorate);
+    return response;
+  }
+
+  /**
+   * A dispatch notices at once that Corosync has exited, but a call needs longer than the probe's
+   * timeout. So after an exit, only a probe that hangs for longer still proves a frozen successor.
+   */
+  #classifyTimeout(): CorosyncUnreachableReason {
+    const mayHaveExited =
+      this.#liveness.outage === 'stopped' &&
+      performance.now() - this.#unansweredSince < HUNG_CALL_TIMEOUT_MS;
+    return mayHaveExited ? 'stopped' : 'frozen';
   }
 
   #classifyOutage(
-    response: ProbeResponse | undefined | typeof TIMED_OUT,
+    response: ProbeResponse | undefined,
   ): CorosyncUnreachableReason | undefined {
-    if (response === TIMED_OUT) return 'frozen';
-    if (response !== undefined) return undefined;
+    // The poll loop can have noticed an exit while the response was on its way.
+    if (response !== undefined && this.#session.quorum.connected) return undefined;
     return OUTAGE_BY_ERROR_CODE.get(this.#session.quorum.connectErrorCode) ?? 'stopped';
   }
 
@@ -323,13 +374,16 @@ export class CorosyncSnapshotReader {
    */
   async #askQuorum(): Promise<ProbeResponse | undefined> {
     const { quorum, votequorum } = this.#session;
+    this.#unansweredSince = performance.now();
     if (!quorum.connected) await quorum.connect();
     if (!quorum.connected) return undefined;
     // votequorum comes first: a request to quorum waits for the end of a membership change.
     const response = this.#membership.hasProvider
       ? await votequorum.use((connection) => this.#readVotes(connection))
       : undefined;
-    if (response) return response;
+    // A probe that began on a Corosync that has exited must not go on with its successor.
+    if (response || !quorum.connected) return response;
+    this.#flags = undefined;
     const quorate = await quorum.use((connection) => connection.getquorate());
     return quorate === undefined ? undefined : { quorate };
   }
@@ -445,15 +499,18 @@ export class CorosyncSnapshotReader {
       syncing,
       downSeconds: this.#liveness.downSeconds,
       outage: this.#liveness.outage ?? refusal,
+      libraryFailure: this.#session.lastingFailures.description,
       ...this.#session.state,
       localId: this.#localId,
       configuration: this.#config.value,
       configurationConfirmed: isStable && this.#isConfigCurrent,
       votes: response?.votes,
-      totalVotesAtPeer: response?.totalVotesAtPeer,
+      totalVotesAtPeer: this.#isMembershipKnown
+        ? response?.totalVotesAtPeer
+        : undefined,
       ...this.#membership.getSnapshot(
         response?.quorate,
-        isStable && this.#isMembershipKnown && !this.#session.quorum.hasDispatchFailed,
+        isStable && this.#isMembershipKnown,
       ),
       membershipStats: this.#countJoinsAndLeaves(),
       schedulingDelayCount: 0,

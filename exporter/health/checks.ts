@@ -9,7 +9,7 @@ import {
 
 const { defineCheck } = createCheckDefiners<ExporterCheckInputs>();
 
-/** Fails when a collector throws an error, which is a bug in the exporter. */
+/** Fails when a collector throws an error, or one of Corosync's libraries keeps failing. */
 export const CorosyncExporterCollectorFailed = defineCheck({
   id: 'CorosyncExporterCollectorFailed',
   severity: 'critical',

@@ -61,6 +61,8 @@ export function evaluateChecks(state: ClusterSnapshot): HealthCheckResults {
         if (!unknownChecks.has(check.id))
           unknownChecks.set(check.id, { check, missingInputs: [] });
   for (const [name, error] of results.errors) recordError(name, error);
+  // Unlike an exception, this makes no check unknown: the snapshot omits what is affected.
+  if (state.libraryFailure) recordError('corosync', state.libraryFailure);
   const runOwnChecks = () =>
     runChecks([exporterCheckSource], { ...state, collectorErrors }, manager);
   let own = runOwnChecks();

@@ -11,7 +11,7 @@ export const createCollectorFailureProblem = (
   createProblem(check, labels, {
     cause,
     command:
-      'journalctl -u corosync-exporter -n 20   # if the error does not repeat and the alert remains, restart the exporter',
+      'journalctl -u corosync-exporter -n 20   # if the alert remains, restart the exporter',
   });
 
 /** Creates the problem for an input that exceeds a size limit of the exporter. */

@@ -10,6 +10,8 @@ export interface JoinedRing {
   readonly startedAt: number;
   /** The ring had formed before the exporter connected to Corosync. */
   readonly predatesConnection?: boolean | undefined;
+  /** Dispatches had failed for this long, so the ring can have formed before `startedAt`. */
+  readonly heldBackMs?: number | undefined;
   /** Corosync was restarted since the previous ring. */
   readonly followsRestart?: boolean | undefined;
 }

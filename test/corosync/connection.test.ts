@@ -1,4 +1,4 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { ReconnectingIpcConnection } from '../../exporter/corosync/connection.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
 
@@ -15,7 +15,7 @@ function createConnection(dispatchCode: number) {
     endDispatch: () => {},
   };
   const connection = new ReconnectingIpcConnection<typeof native, string>('cpg', {
-    connect: async () => native,
+    connect: async () => ({ ...native }),
     handle: (event) => handled.push(event),
   });
   return { connection, native, handled };
@@ -65,11 +65,41 @@ test('a temporary call error keeps the connection open and its events queued', a
   expect(handled).toEqual([]);
 });
 
-test('a call that never returns after Corosync has died ends the process', async () => {
-  vi.useFakeTimers();
-  const { connection } = createConnection(CsError.CS_ERR_LIBRARY);
-  void connection.use(() => new Promise(() => {}));
+/** Starts a call, and lets Corosync die during it. The call hangs until `release()`. */
+async function hangCall({ connection }: ReturnType<typeof createConnection>) {
+  let release = () => {};
+  const result = connection.use(
+    () => new Promise<void>((resolve) => (release = resolve)),
+  );
   await vi.advanceTimersByTimeAsync(1_000);
   connection.drain();
-  await expect(vi.advanceTimersByTimeAsync(6_000)).rejects.toThrow('never returned');
+  onTestFinished(() => release());
+  return { result, release };
+}
+
+test('a call that hangs after Corosync has died is abandoned, and the next one reconnects', async () => {
+  vi.useFakeTimers();
+  const cpg = createConnection(CsError.CS_ERR_LIBRARY);
+  const { result, release } = await hangCall(cpg);
+  const next = cpg.connection.use(async () => 'next');
+  await vi.advanceTimersByTimeAsync(6_000);
+  expect([await result, await next]).toEqual([undefined, 'next']);
+  expect(cpg.native.close).not.toHaveBeenCalled();
+  release();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(cpg.native.close).toHaveBeenCalledOnce();
+  expect(cpg.connection.stats).toMatchObject({ connected: true, connects: 2 });
+});
+
+test('the process ends only when abandoned calls hold most of the thread pool', async () => {
+  vi.useFakeTimers();
+  vi.stubEnv('UV_THREADPOOL_SIZE', '8');
+  const cpg = createConnection(CsError.CS_ERR_LIBRARY);
+  for (const returnsLater of [true, false, true, false, false, false]) {
+    const { release } = await hangCall(cpg);
+    await vi.advanceTimersByTimeAsync(6_000);
+    if (returnsLater) release();
+  }
+  await hangCall(cpg);
+  await expect(vi.advanceTimersByTimeAsync(6_000)).rejects.toThrow('5 of 8 threads');
 });

@@ -110,10 +110,10 @@ describe.each(['quorum', 'cpg'])('%s_dispatch', (library) => {
   });
 });
 
-test('quorum is omitted while a failed dispatch holds back the news of its loss', async () => {
+test('a loss of quorum is reported although a failed dispatch holds back its event', async () => {
   corosync.join([1, 2]);
   corosync.failNextDispatch('quorum', CsError.CS_ERR_TRY_AGAIN);
-  expect((await scrape())('corosync_quorum_quorate')).toBeUndefined();
+  expect((await scrape())('corosync_quorum_quorate')).toBe(0);
   expect((await scrape())('corosync_quorum_quorate')).toBe(0);
 });
 

@@ -3,6 +3,7 @@
 // Prometheus and three real Alertmanagers. notifications/properties.ts lists what must hold.
 import { buildRelease } from '../lab/releases.ts';
 import { compatibilityScenarios } from './notifications/compatibility.ts';
+import { failingDispatchScenarios } from './notifications/failing-dispatch.ts';
 import { monitoringFaultScenarios } from './notifications/monitoring-faults.ts';
 import { outageScenarios } from './notifications/outages.ts';
 import { plannedWorkScenarios } from './notifications/planned-work.ts';
@@ -17,6 +18,7 @@ const scenarios = [
   ...watchdogScenarios,
   ...shortLossScenarios,
   ...monitoringFaultScenarios,
+  ...failingDispatchScenarios,
   ...plannedWorkScenarios,
   ...compatibilityScenarios,
 ];

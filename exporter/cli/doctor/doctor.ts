@@ -17,6 +17,7 @@ import { readClusterOnce } from '../create-monitor.ts';
 import { findControlSocketDirectory } from '../running-exporter.ts';
 import { escapeControlCharacters, printAndExit } from '../terminal.ts';
 import { checkServiceBootId } from './boot-id.ts';
+import { checkRunningCollectors } from './collectors.ts';
 import { explainUnknownConfigFile } from './config-file.ts';
 import {
   type DoctorTestResult,
@@ -63,6 +64,7 @@ export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<
     // Only the reboot lock and the history depend on the boot ID.
     ...(demo || config['metrics-only'] ? [] : checkServiceBootId()),
     ...(await checkWebConfig(config, directory)),
+    ...(directory ? await checkRunningCollectors(directory) : []),
   ];
   const hasFailed = findings.some(({ level }) => level === 'FAIL');
   const conclusion = hasFailed

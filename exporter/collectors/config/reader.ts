@@ -16,6 +16,7 @@ const DRIFT_CHECK_INTERVAL_MS = 60_000;
 
 /** Creates the reader of the changes on disk that would take effect at a restart. */
 export function createConfigDriftReader({
+  session,
   files,
   config,
   getLocalId,
@@ -72,7 +73,8 @@ export function createConfigDriftReader({
 
   async function read(): Promise<CorosyncDetails | undefined> {
     const { running } = config;
-    if (running === undefined) return undefined;
+    // A failing connection can miss a reload.
+    if (running === undefined || session.cmap.isFailing) return undefined;
     qdevice.observe(running.settings);
     const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
     return readCached(running, getVotequorumFlags(), interval, discardCount);

@@ -3,7 +3,11 @@ import { findMemberNodes } from '../../corosync/membership.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { getNodeMetricLabels } from '../../model/node.ts';
-import { PEER_MESSAGE_KINDS, type PeerTraffic } from '../../model/peers.ts';
+import {
+  type ExporterCpgGroupStats,
+  PEER_MESSAGE_KINDS,
+  type PeerTraffic,
+} from '../../model/peers.ts';
 
 const CODES_BY_REASON: Readonly<Record<string, number>> = {
   join: CpgReason.CPG_REASON_JOIN,
@@ -28,17 +32,19 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: "Number of times that an exporter joined or left the exporters' own CPG group.",
     labelNames: ['reason'],
     labelValues: { reason: Object.keys(CODES_BY_REASON) },
-    read: ({ peerGroupStats }) =>
-      Object.entries(CODES_BY_REASON).map(([reason, code]) => [
+    read: (state) => {
+      const stats = getCurrentStats(state);
+      return Object.entries(CODES_BY_REASON).map(([reason, code]) => [
         { reason },
-        peerGroupStats && (peerGroupStats.confchg[code] ?? 0),
-      ]),
+        stats && (stats.confchg[code] ?? 0),
+      ]);
+    },
   },
   {
     name: 'corosync_cpg_deliveries_total',
     type: 'counter',
     help: "Number of messages delivered in the exporters' own CPG group.",
-    read: ({ peerGroupStats }) => peerGroupStats?.deliveries,
+    read: (state) => getCurrentStats(state)?.deliveries,
   },
   {
     name: 'corosync_exporter_sent_messages_total',
@@ -65,6 +71,9 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     read: (state) => listTraffic(state, 'deferrals'),
   },
 ];
+
+const getCurrentStats = (state: CorosyncState): ExporterCpgGroupStats | undefined =>
+  state.failingDispatches?.includes('cpg') ? undefined : state.peerGroupStats;
 
 const listTraffic = (
   { peerTraffic }: CorosyncState,

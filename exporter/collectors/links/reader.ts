@@ -53,6 +53,8 @@ export function createLinkReader({
 
   async function readLinksAndTotem(): Promise<CorosyncDetails | undefined> {
     const { stats, cmap } = session;
+    // The links' states and the totem counters come from change notifications.
+    if (stats.hasDispatchFailed) return undefined;
     const details = await stats.use(async (connection) => {
       const map = new CmapStatsReader(connection, trackedStats);
       const statuses = await linkReader.read(
@@ -145,7 +147,8 @@ export function createLinkReader({
 
   return {
     reads: [readLinksAndTotem, readInterfaces],
-    hasUnreadChanges: () => session.stats.connected && linkReader.isStale,
+    hasUnreadChanges: () =>
+      session.stats.connected && !session.stats.hasDispatchFailed && linkReader.isStale,
     getCounters: () => ({ schedulingDelayCount: totemReader.schedulingDelayCount }),
   };
 }

@@ -67,24 +67,30 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: "Number of times that the node joined this node's partition.",
     labelNames: ['node_id', 'node'],
-    read: ({ membershipStats }) =>
-      membershipStats.map(({ node, joins }) => [getNodeMetricLabels(node), joins]),
+    read: (state) =>
+      listCurrentStats(state).map(({ node, joins }) => [
+        getNodeMetricLabels(node),
+        joins,
+      ]),
   },
   {
     name: 'corosync_membership_node_leaves_total',
     type: 'counter',
     help: "Number of times that the node left this node's partition.",
     labelNames: ['node_id', 'node'],
-    read: ({ membershipStats }) =>
-      membershipStats.map(({ node, leaves }) => [getNodeMetricLabels(node), leaves]),
+    read: (state) =>
+      listCurrentStats(state).map(({ node, leaves }) => [
+        getNodeMetricLabels(node),
+        leaves,
+      ]),
   },
   {
     name: 'corosync_membership_node_losses_total',
     type: 'counter',
     help: 'Number of times that the node left without a clean shutdown of Corosync.',
     labelNames: ['node_id', 'node'],
-    read: ({ membershipStats }) =>
-      membershipStats.map(({ node, failures }) => [
+    read: (state) =>
+      listCurrentStats(state).map(({ node, failures }) => [
         getNodeMetricLabels(node),
         failures,
       ]),
@@ -112,3 +118,9 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
       ]),
   },
 ];
+
+const listCurrentStats = ({
+  membershipStats,
+  failingDispatches,
+}: CorosyncState): CorosyncState['membershipStats'] =>
+  failingDispatches?.includes('quorum') ? [] : membershipStats;

@@ -89,7 +89,15 @@ export class CleanShutdownDetector implements RingJoinListener {
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
     for (const ring of rings) {
       const departures = this.#classifyDepartures(ring, shutdownCount, lock);
-      this.#history.recordMembership({ ...ring, shutdownCount, departures });
+      // Of rings that arrive together, each leaves the announcements that it does not need to the next.
+      const explainedCount =
+        (this.#history.currentMembership?.shutdownCount ?? Infinity) +
+        Object.keys(departures).length;
+      const count =
+        ring.heldBackMs === undefined
+          ? shutdownCount
+          : Math.min(shutdownCount, explainedCount);
+      this.#history.recordMembership({ ...ring, shutdownCount: count, departures });
     }
   }
 
@@ -102,13 +110,13 @@ export class CleanShutdownDetector implements RingJoinListener {
     const previous = this.#history.currentMembership;
     const announcements = shutdownCount - (previous?.shutdownCount ?? shutdownCount);
     const gone = previous?.members.filter((id) => !ring.members.includes(id)) ?? [];
+    const hasExporterLeft = (id: number): boolean =>
+      this.#hasExporterLeft(id, ring.heldBackMs);
     // Announcements name no node, so they go first to the nodes whose exporter has left.
-    gone.sort(
-      (a, b) => Number(this.#hasExporterLeft(b)) - Number(this.#hasExporterLeft(a)),
-    );
+    gone.sort((a, b) => Number(hasExporterLeft(b)) - Number(hasExporterLeft(a)));
     const departures: Record<number, NodeDepartureObservation> = {};
     for (const [index, id] of gone.entries()) {
-      const exporterSignal = this.#hasExporterLeft(id) ? 'exporter' : undefined;
+      const exporterSignal = hasExporterLeft(id) ? 'exporter' : undefined;
       departures[id] = {
         shutdownSignal: index < announcements ? 'corosync' : exporterSignal,
         approvedForMs:
@@ -121,8 +129,11 @@ export class CleanShutdownDetector implements RingJoinListener {
     return departures;
   }
 
-  #hasExporterLeft(nodeId: number): boolean {
+  #hasExporterLeft(nodeId: number, heldBackMs = 0): boolean {
     const leftAt = this.#exporterLeftAt.get(nodeId);
-    return leftAt !== undefined && performance.now() - leftAt < SHUTDOWN_WINDOW_MS;
+    return (
+      leftAt !== undefined &&
+      performance.now() - leftAt < SHUTDOWN_WINDOW_MS + heldBackMs
+    );
   }
 }

@@ -126,6 +126,9 @@ export class MembershipLog {
     if (previous && !entry.predatesConnection)
       this.#store.putRecord({
         ...extendRecordDurationToNow(previous),
+        ...(entry.heldBackMs !== undefined && {
+          durationMs: Math.max(1, entry.startedAt - previous.startedAt),
+        }),
         services: this.servicesByNode.get(localNodeId),
       });
     const record = {
@@ -363,7 +366,7 @@ function createRecord(
     journalBootId: previous ? undefined : journalBootId,
     startedAt: entry.startedAt,
     durationMs: 0,
-    startMissed: entry.predatesConnection,
+    startMissed: entry.heldBackMs !== undefined || entry.predatesConnection,
     corosyncRestarted: entry.followsRestart,
     departures: entry.departures,
     startUptimeSeconds: uptime() - (Date.now() - entry.startedAt) / 1000,

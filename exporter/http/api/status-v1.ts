@@ -228,5 +228,7 @@ function serializeRebootLock(state: ClusterState): RebootLockJsonV1 {
       expiresAt: expiresAt === undefined ? undefined : formatRfc3339Time(expiresAt),
     };
   // Only a member of the exporters' CPG group learns of a lock.
-  return { state: state.up && state.peerGroupStats ? 'free' : 'unknown' };
+  const isKnown =
+    state.up && state.peerGroupStats && !state.failingDispatches?.includes('cpg');
+  return { state: isKnown ? 'free' : 'unknown' };
 }
