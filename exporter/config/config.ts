@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import type { AlertDelayOverride } from '../health/overrides.ts';
 import { ConfigError } from './config-error.ts';
+import { redactText } from './redact.ts';
 import {
   InvalidSettingValueError,
   isSettingName,
@@ -117,7 +118,9 @@ function parseSetting(
       return settings[name].parse(text, directory);
     } catch (reason) {
       if (!(reason instanceof InvalidSettingValueError)) throw reason;
-      throw error(`${reason.message}, not ${JSON.stringify(text)}`);
+      // The text can be the content of web.yml instead of its path.
+      const quoted = name === 'web.config.file' ? redactText(text) : text;
+      throw error(`${reason.message}, not ${JSON.stringify(quoted)}`);
     }
   };
   if (key === 'web.listen-address') {

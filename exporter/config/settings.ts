@@ -2,6 +2,7 @@ import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../util/log.ts';
 import { parseDurationMs } from './duration.ts';
+import { redactPath } from './redact.ts';
 
 /** The path under which the metrics are served, unless `web.telemetry-path` is set. */
 export const DEFAULT_METRICS_PATH = '/metrics';
@@ -171,7 +172,8 @@ export function pathMayExist(path: string): boolean {
     lstatSync(path);
     return true;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ENOENT';
+    const { code } = error as NodeJS.ErrnoException;
+    return code !== 'ENOENT' && code !== 'ENAMETOOLONG';
   }
 }
 
@@ -219,7 +221,7 @@ function parseFilePath(text: string, directory?: string): string {
     .find(pathMayExist);
   if (path) return path;
   throw new InvalidSettingValueError(
-    `there is no file ${resolve(directory, text)}. Write the path of a file`,
+    `there is no file ${redactPath(directory, text)}. Write the path of a file`,
   );
 }
 

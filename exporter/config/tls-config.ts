@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { redactPath } from './redact.ts';
 import { parseChoices, parseTlsProtocolOptions } from './tls-protocol.ts';
 import { createTrustAnchors, type TrustAnchors } from './trust-anchors.ts';
 import type { YamlSetting } from './yaml.ts';
@@ -66,7 +67,7 @@ export async function readTlsConfig(
   const resolvePath = ({ value }: YamlSetting) => resolve(dirname(file), `${value}`);
   const read = (setting: YamlSetting, pemLabel: string) =>
     namesFile(setting)
-      ? readPem(resolvePath(setting), pemLabel, setting)
+      ? readPem(dirname(file), pemLabel, setting)
       : getInlinePem(pemLabel, setting);
   const options = {
     ...protocolOptions,
@@ -135,11 +136,11 @@ function getInlinePem(pemLabel: string, { key, value, error }: YamlSetting): str
 }
 
 async function readPem(
-  path: string,
+  directory: string,
   pemLabel: string,
-  { key, error }: YamlSetting,
+  { key, value, error }: YamlSetting,
 ): Promise<string> {
-  // The messages below quote the path, and a private key must not reach the journal.
+  const path = resolve(directory, `${value}`);
   if (path.includes('-----BEGIN'))
     throw error(
       `write a path. For the PEM text itself, use ${key.replace(/_file$/, '')}`,
@@ -149,7 +150,9 @@ async function readPem(
     text = await readFile(path, 'latin1');
   } catch (reason) {
     const { code } = reason as NodeJS.ErrnoException;
-    throw error(`${path} cannot be read (${code}). Check the path and the permissions`);
+    throw error(
+      `${redactPath(directory, `${value}`)} cannot be read (${code}). Check the path and the permissions`,
+    );
   }
   if (text.includes(`${pemLabel}-----`)) return text;
   throw error(`write a PEM file with a ${pemLabel}. ${path} has none`);

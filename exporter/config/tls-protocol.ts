@@ -1,4 +1,5 @@
 import type { SecureContextOptions, SecureVersion } from 'node:tls';
+import { redactText } from './redact.ts';
 import type { YamlSetting } from './yaml.ts';
 
 /** Translates the names of Go, which exporter-toolkit uses, to the values for Node.js. */
@@ -78,7 +79,7 @@ export function parseChoices<Value>(
   return [...new Set([setting.value ?? []].flat())].map((name) => {
     if (Object.hasOwn(choices, name)) return choices[name] as Value;
     throw setting.error(
-      `${JSON.stringify(name)} is not supported. Write one of ${Object.keys(choices).join(', ')}`,
+      `${JSON.stringify(redactText(name))} is not supported. Write one of ${Object.keys(choices).join(', ')}`,
     );
   });
 }

@@ -95,6 +95,7 @@ function validateSetting({ key, value, error }: YamlSetting): boolean {
 function explainUnsupportedKey(key: string, value: YamlSetting['value']): string {
   if (/basic_?auth|user|password/i.test(key) || /\$2[aby]\$/.test(`${value}`))
     return 'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
+  if (key.includes(':')) return 'write a space after the colon';
   const full = SUPPORTED_KEYS.find((name) => name.endsWith(`.${key}`));
   if (full) return `indent it below ${full.replace(/\..*/, '')}`;
   return `unknown setting. Use one of ${SUPPORTED_KEYS.join(', ')}`;

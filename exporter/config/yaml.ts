@@ -14,6 +14,8 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { ConfigError } from './config-error.ts';
+import { redactKey } from './redact.ts';
+import { explainSyntaxError, findEnclosingKeys } from './yaml-syntax.ts';
 
 // The YAML library needs 7 MB of memory, so this module is imported only if there is a file.
 
@@ -39,7 +41,10 @@ export interface YamlSetting {
    * `dispatch:` with only comments below.
    */
   readonly value: string | readonly string[] | undefined;
-  /** Creates the error for an invalid value. It names the file, the line and the key. */
+  /**
+   * Creates the error for an invalid value. It names the file, the line and the key. The remedy
+   * may quote a value of web.yml only through redact.ts.
+   */
   error(remedy: string): ConfigError;
 }
 
@@ -58,7 +63,7 @@ export function parseYamlSettings(file: string, text: string): YamlSetting[] {
   if (contents === null || (isScalar(contents) && contents.value === null)) return [];
   if (!isMap(contents)) throw new ConfigError(`${file}:1: write "key: value" lines`);
   const visitor = new SettingsVisitor(file, lines);
-  visitor.visit(contents, { path: '', line: 1 });
+  visitor.visit(contents, { names: [], line: 1 });
   return visitor.settings;
 }
 
@@ -94,18 +99,8 @@ function rejectDeepNesting(text: string, file: string): void {
   }
 }
 
-/**
- * Advice to append to the message of a common YAML syntax error, each with a pattern that
- * matches the faulty line. The YAML library gives no advice.
- */
-const SYNTAX_REMEDIES = [
-  [/^ *\t/, '. Write spaces instead'],
-  [/^```/, '. Remove the lines with ```'],
-  [/: +[[*&!]/, '. Put the value in quotes'],
-] as const;
-
 function rejectSyntaxErrors(
-  { errors: [error] }: Document,
+  { errors: [error], contents }: Document,
   text: string,
   file: string,
   lines: LineCounter,
@@ -113,15 +108,23 @@ function rejectSyntaxErrors(
   if (error === undefined) return;
   const { line } = lines.linePos(error.pos[0]);
   const source = text.split('\n')[line - 1] ?? '';
-  const [, remedy = ''] =
-    SYNTAX_REMEDIES.find(([pattern]) => pattern.test(source)) ?? [];
-  throw new ConfigError(`${file}:${line}: not valid YAML: ${error.message}${remedy}`);
+  const names = findEnclosingKeys(contents, error.pos[0]);
+  throw createError(file, { names, line }, explainSyntaxError(error.code, source));
 }
 
-/** The dotted key and the line number of a value. */
+/** The nested keys and the line number of a value. */
 interface Location {
-  readonly path: string;
+  readonly names: readonly string[];
   readonly line: number;
+}
+
+function createError(
+  file: string,
+  { names, line }: Location,
+  remedy: string,
+): ConfigError {
+  const key = redactKey(names);
+  return new ConfigError(`${file}:${line}: ${key && `${key}: `}${remedy}`);
 }
 
 /** Flattens a YAML document into a list of settings. */
@@ -144,7 +147,8 @@ class SettingsVisitor {
   visit(node: unknown, location: Location): void {
     if (isMap(node) && node.items.length > 0) return this.#visitKeys(node, location);
     const error = (remedy: string) => this.#error(location, remedy);
-    const { path, line } = location;
+    const { names, line } = location;
+    const path = names.join('.');
     const value = this.#read(node, location);
     const texts = [value ?? []].flat();
     const earlier = this.#valuesByPath.get(path);
@@ -159,8 +163,10 @@ class SettingsVisitor {
     const names = new Set<string>();
     for (const { key, value } of items) {
       const name = this.#readText(key, outer) ?? '';
-      const path = outer.path === '' ? name : `${outer.path}.${name}`;
-      const location = { path, line: this.#findLine(key) ?? outer.line };
+      const location = {
+        names: outer.names[0] ? [...outer.names, name] : [name],
+        line: this.#findLine(key) ?? outer.line,
+      };
       if (names.has(name)) throw this.#error(location, 'appears twice. Remove one');
       names.add(name);
       this.visit(value, location);
@@ -192,8 +198,8 @@ class SettingsVisitor {
     return this.#lines.linePos(key.range[0]).line;
   }
 
-  #error({ path, line }: Location, remedy: string): ConfigError {
-    return new ConfigError(`${this.#file}:${line}: ${path}: ${remedy}`);
+  #error(location: Location, remedy: string): ConfigError {
+    return createError(this.#file, location, remedy);
   }
 }
 

@@ -135,7 +135,7 @@ test.each([
   ['a: [1\nb: 2', /^bad.yml:\d: not valid YAML: /],
   [
     'web:\n  listen-address: [::1]:15405',
-    /^bad.yml:2: not valid YAML: .* Put the value in quotes$/,
+    /^bad.yml:2: web: not valid YAML: .* Put the value in quotes$/,
   ],
   [
     "web.config.file: ''",

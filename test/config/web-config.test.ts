@@ -94,7 +94,7 @@ test.each([
   [tls.replace('key_file', 'key'), /^:3: .*use tls_server_config.key_file$/],
   [
     'http_server_config:\n  headers:\n    X Frame: deny',
-    ':3: http_server_config.headers.X Frame: write a valid HTTP header, in ASCII',
+    ':3: http_server_config.headers.X ***: write a valid HTTP header, in ASCII',
   ],
   ['basic_auth_users:\n  me:secret', `:1: basic_auth_users: ${addUsers}`],
   [`basic_auth_users:\nme: ${hash}`, `:2: me: ${addUsers}`],
@@ -109,7 +109,7 @@ test.each([
   ],
   [
     'basic_auth_users:\n  me: secret',
-    ':2: basic_auth_users.me: write a bcrypt hash, as htpasswd -nB prints it',
+    ':2: basic_auth_users.***: write a bcrypt hash, as htpasswd -nB prints it',
   ],
   [
     'tls_server_config:\n  cert_file: server.pem',
@@ -137,7 +137,7 @@ test.each([
   ],
   [
     'basic_auth_users:\n  me:',
-    ':2: basic_auth_users.me: write a bcrypt hash, as htpasswd -nB prints it',
+    ':2: basic_auth_users.***: write a bcrypt hash, as htpasswd -nB prints it',
   ],
   [
     tls.replace('.pem', '.KEY').replace('.key', '.pem').replace('.KEY', '.key'),

@@ -194,7 +194,11 @@ test.each([
 test.each([
   ['empty', () => write(''), /tls_server_config.cert_file is missing/],
   ['without its users', () => write(TLS), /basic_auth_users is missing/],
-  ['invalid', () => write(`${TLS}${USERS}  bob: secret`), /:6: basic_auth_users.bob: /],
+  [
+    'invalid',
+    () => write(`${TLS}${USERS}  bob: secret`),
+    /:6: basic_auth_users.\*{3}: /,
+  ],
   ['deleted', () => rmSync(FILE), /cannot be read \(ENOENT\)/],
 ])(
   'a file that is %s changes nothing, is logged once, and fails doctor',
