@@ -15,9 +15,9 @@ type Action = (config: ExporterConfig, commandLine: CommandLine) => Promise<void
 
 /** The implementation of each command. Each one imports only the modules that it needs. */
 export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = {
-  async serve(config, { demo }) {
+  async serve(config, { demo, configFile }) {
     const { startExporterDaemon } = await import('./serve/serve.ts');
-    await startExporterDaemon(config, demo);
+    await startExporterDaemon(config, demo, configFile);
   },
   async once(config, { demo }) {
     const { createMetricsScrapeFunction } = await import('../metrics/exposition.ts');
@@ -44,9 +44,9 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     const format = commandLine.json ? formatJsonLine : formatRebootAnswer;
     printAndExit(format(answer), answer.yes ? 0 : 1);
   },
-  async doctor(config, { demo }) {
+  async doctor(config, { demo, configFile }) {
     const { runDoctor } = await import('./doctor/doctor.ts');
-    await runDoctor(config, demo);
+    await runDoctor(config, demo, configFile);
   },
   async 'config.check'(config) {
     const { ReloadingWebConfig } = await import('../config/reloading-web-config.ts');

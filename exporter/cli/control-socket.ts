@@ -32,6 +32,13 @@ export interface ControlSocketHandlers {
   'release-lock'(node?: string): Promise<LockReleaseResult>;
   'force-release-lock'(node?: string): Promise<LockReleaseResult>;
   'web-config'(): Promise<WebConfigStatus>;
+  'settings-file'(): Promise<SettingsFileStatus>;
+}
+
+/** Which settings file the exporter has read at its start. */
+export interface SettingsFileStatus {
+  /** The absolute path, or undefined if it has read none. */
+  readonly file: string | undefined;
 }
 
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */

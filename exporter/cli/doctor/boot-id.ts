@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { type DoctorTestResult, EXPORTER_SERVICE_NAME } from './findings.ts';
 
@@ -9,7 +8,7 @@ const BOOT_ID_PATH = 'sys/kernel/random/boot_id';
  * container has a boot ID of its own, but the unit's private /proc can show that of the host.
  */
 export function checkServiceBootId(
-  servicePid = findServicePid(),
+  servicePid: number,
   procDirectory = '/proc',
 ): readonly DoctorTestResult[] {
   try {
@@ -36,14 +35,4 @@ export function checkServiceBootId(
       ],
     },
   ];
-}
-
-/** Returns the process ID of the exporter's service, or 0 if it is unknown. */
-function findServicePid(): number {
-  const { stdout } = spawnSync(
-    'systemctl',
-    ['show', '--property=MainPID', '--value', EXPORTER_SERVICE_NAME],
-    { encoding: 'utf8', timeout: 5_000 },
-  );
-  return Number(stdout);
 }

@@ -25,6 +25,7 @@ import {
   EXPORTER_SERVICE_NAME,
 } from './findings.ts';
 import { checkHistory } from './history.ts';
+import { checkSettingsFile } from './settings-file.ts';
 import { checkWebServer } from './web-server.ts';
 
 const UNIT_DIRECTORIES = [
@@ -49,7 +50,11 @@ const DEMO_NOTE: DoctorTestResult = {
  * Runs the `doctor` command, which tests what the exporter needs on this node and prints
  * the next step for each finding. It exits with status 1 if a test fails.
  */
-export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<void> {
+export async function runDoctor(
+  config: ExporterConfig,
+  demo: boolean,
+  configFile: string | undefined,
+): Promise<void> {
   const user = demo ? DEMO_NOTE : checkUser();
   const directory = await findControlSocketDirectory(config, demo);
   const state = await readClusterOnce(config, demo);
@@ -60,9 +65,12 @@ export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<
     ...(directory
       ? [await checkService(config, directory, !demo && isServiceInstalled())]
       : []),
+    ...(directory
+      ? await checkSettingsFile(configFile, directory, demo ? 0 : findServicePid())
+      : []),
     ...(directory && !config['metrics-only'] ? await checkHistory(directory) : []),
     // Only the reboot lock and the history depend on the boot ID.
-    ...(demo || config['metrics-only'] ? [] : checkServiceBootId()),
+    ...(demo || config['metrics-only'] ? [] : checkServiceBootId(findServicePid())),
     ...(await checkWebConfig(config, directory)),
     ...(directory ? await checkRunningCollectors(directory) : []),
   ];
@@ -122,6 +130,16 @@ const isServiceInstalled = (): boolean =>
   UNIT_DIRECTORIES.some((directory) =>
     existsSync(join(directory, `${EXPORTER_SERVICE_NAME}.service`)),
   );
+
+/** Returns the process ID of the exporter's service, or 0 if it is unknown. */
+function findServicePid(): number {
+  const { stdout } = spawnSync(
+    'systemctl',
+    ['show', '--property=MainPID', '--value', EXPORTER_SERVICE_NAME],
+    { encoding: 'utf8', timeout: 5_000 },
+  );
+  return Number(stdout);
+}
 
 /** Tests whether the exporter responds. That is required only if its unit is installed. */
 async function checkService(

@@ -9,6 +9,7 @@ import type { ControlSocketHandlers } from '../control-socket.ts';
 export function createControlSocketHandlers(
   monitor: ClusterMonitor,
   web: ReloadingWebConfig,
+  settingsFile: string | undefined,
 ): ControlSocketHandlers {
   const { reboots } = monitor;
   return {
@@ -26,5 +27,6 @@ export function createControlSocketHandlers(
     'release-lock': (node) => reboots.release(node, false),
     'force-release-lock': (node) => reboots.release(node, true),
     'web-config': () => web.refresh().then(() => web.status),
+    'settings-file': async () => ({ file: settingsFile }),
   };
 }

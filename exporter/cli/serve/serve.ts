@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { isIPv6 } from 'node:net';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately, returnLargeBlocks } from '../../../src/libc.ts';
 import { type ExporterConfig, namesNodesOrResources } from '../../config/config.ts';
@@ -39,7 +40,9 @@ type ExitTask = () => unknown;
 export async function startExporterDaemon(
   config: ExporterConfig,
   demo: boolean,
+  configFile: string | undefined,
 ): Promise<void> {
+  const settingsFile = configFile && resolve(configFile);
   const web = await ReloadingWebConfig.open(config['web.config.file']);
   returnLargeBlocks();
   const isMetricsOnly = config['metrics-only'];
@@ -73,12 +76,15 @@ export async function startExporterDaemon(
     servesHaClusterMetrics: config['ha-cluster-metrics'],
   });
   for (const address of config.listenAddresses)
-    await listen(createWebServer(app, web), address, web.current);
+    await listen(createWebServer(app, web), address, web.current, settingsFile);
   web.watch();
   const socketDirectory =
     demo && !isMetricsOnly ? createDemoSocketDirectory(config) : stateDirectory;
   if (socketDirectory)
-    void serveControlSocket(socketDirectory, createControlSocketHandlers(monitor, web));
+    void serveControlSocket(
+      socketDirectory,
+      createControlSocketHandlers(monitor, web, settingsFile),
+    );
   if (socketDirectory && demo)
     exitTasks.push(() => rmSync(socketDirectory, { recursive: true, force: true }));
   // A failed background task, such as a reply to a peer, must not end the monitoring.
@@ -114,16 +120,22 @@ async function listen(
   server: Server,
   address: ListenAddress,
   web: WebConfig,
+  settingsFile = 'none',
 ): Promise<void> {
   const { host = 'localhost', port } = address;
   const url = `${web.tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}/`;
   try {
     await once(server.listen(address), 'listening');
-    log.info('Listening', { url, access: describeTlsAndAuthentication(web), version });
+    log.info('Listening', {
+      url,
+      access: describeTlsAndAuthentication(web),
+      version,
+      config_file: settingsFile,
+    });
   } catch (error) {
     log.error(
       'Cannot listen. Stop the program that uses the port, or change web.listen-address',
-      { url, error: (error as NodeJS.ErrnoException).code },
+      { url, error: (error as NodeJS.ErrnoException).code, config_file: settingsFile },
     );
     exitImmediately(1);
   }
