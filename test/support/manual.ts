@@ -15,3 +15,8 @@ export const listCommands = (text: string, pattern: RegExp): string[] =>
     text.matchAll(/`([^`\n]+)`|^ {4,}(\S.*)/gm),
     ([, inline, line = '']) => inline ?? line,
   ).filter((command) => pattern.test(command));
+
+/** Returns the shell block of "Report a bug". */
+export const readBugReportBlock = (): string =>
+  /```sh\n(.*?)```/s.exec(readFileSync('docs/troubleshooting.md', 'utf8'))?.[1] ??
+  'false';

@@ -200,8 +200,12 @@ test('no file that the exporter can read contains a password', async () => {
   expect(await run(1, 'cibadmin --query')).toMatch(/hostname.*secret/);
   await expect.poll(() => read('configuration')).toMatch(/id="ipmi"/);
   await expect.poll(isSimulationCurrent).toBe(true);
-  const files = ['status', 'configuration', 'reasons', 'losses'].map(read);
-  expect(files.join()).not.toContain('secret');
+  const files = await run(
+    1,
+    'find /run/corosync-exporter/ -maxdepth 1 -type f -exec cat {} +',
+  );
+  expect(files).toContain('id="ipmi"');
+  expect(files).not.toContain('secret');
 });
 
 test('the helper leaves no process behind when it exits', async () => {
