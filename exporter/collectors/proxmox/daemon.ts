@@ -17,3 +17,11 @@ export function isClusterFilesystemStale(cluster: CpgGroupsState): boolean {
   const nodes = findNodesInGroup(cluster, PMXCFS_DAEMON_IDENTIFIERS.group);
   return nodes.length > 0 && !nodes.some(({ id }) => id === cluster.localId);
 }
+
+/**
+ * Lists the IDs of the online nodes: Corosync's members or, while those are unknown, the nodes in
+ * the CPG group of pmxcfs. Empty if neither is known.
+ */
+export const listOnlineNodeIds = (cluster: CpgGroupsState): readonly number[] =>
+  cluster.members ??
+  findNodesInGroup(cluster, PMXCFS_DAEMON_IDENTIFIERS.group).map(({ id }) => id);

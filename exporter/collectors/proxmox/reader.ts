@@ -11,7 +11,11 @@ import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import { classifyDaemonWithoutStatus, detectDaemon } from '../daemon.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
-import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
+import {
+  isClusterFilesystemStale,
+  listOnlineNodeIds,
+  PMXCFS_DAEMON_IDENTIFIERS,
+} from './daemon.ts';
 import { deriveGuestEvents, listStatusChanges } from './events.ts';
 import { listLocalGuestFailoverReadiness, predictGuestFailovers } from './failover.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
@@ -167,7 +171,7 @@ export class ProxmoxHaStatusReader
   #predictIfGuestsChanged(): boolean {
     const cluster = this.#lastCluster;
     if (cluster === undefined) return false;
-    const state = this.#readWithoutEvents(cluster.members ?? []);
+    const state = this.#readWithoutEvents(listOnlineNodeIds(cluster));
     if (typeof state === 'string' || state.guests === this.#lastState?.guests)
       return false;
     predictGuestFailovers(state, collectQuorumAndPeerReports(cluster, state));
@@ -212,12 +216,14 @@ export class ProxmoxHaStatusReader
   }
 
   #takeReading(cluster: CorosyncState): ComponentReading<ProxmoxState> | 'tooLarge' {
-    const { quorum, syncing, members } = cluster;
+    const { quorum, syncing } = cluster;
+    const members = listOnlineNodeIds(cluster);
     // /etc/pve accepts no writes without quorum, or during a membership change.
-    if (!quorum?.quorate || syncing) return this.#detectWithoutStatus(cluster);
+    if (!quorum?.quorate || syncing || members.length === 0)
+      return this.#detectWithoutStatus(cluster);
     if (isClusterFilesystemStale(cluster)) {
       // The file still shows whether /etc/pve is mounted at all.
-      this.#readWithoutEvents(members ?? []);
+      this.#readWithoutEvents(members);
       return createReading('silent');
     }
     const reading = this.read(members);

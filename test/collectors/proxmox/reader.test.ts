@@ -109,3 +109,17 @@ test('new uids of the guests do not invalidate the prediction', () => {
   };
   expect(readGuests('a/b+1')).toBe(readGuests('c/d+2'));
 });
+
+test("while Corosync's members are unknown, the online nodes are those of pmxcfs, or the status is unknown", () => {
+  writeFileSync(file, complete);
+  const listOnline = (groups) =>
+    new ProxmoxHaStatusReader(file)
+      .report({ ...buildCluster(), members: undefined, groups })
+      .state?.proxmox?.status?.nodes.map(({ online }) => online);
+  expect(listOnline([{ name: 'pve_dcdb_v1', members: { 1: 1, 2: 1, 3: 0 } }])).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(listOnline(undefined)).toBeUndefined();
+});
