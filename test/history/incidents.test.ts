@@ -416,3 +416,18 @@ test('a semicolon separates the services of an incident from its nodes', () => {
   );
   expect(incident?.impact).toBe('downtime of web unknown; node2 is still unreachable');
 });
+
+test.each([
+  ['has been deleted', ['vip'], 'web down for at most 9 s'],
+  ['is still configured', ['vip', 'app'], 'downtime of web unknown'],
+  ['may still be configured', [], 'downtime of web unknown'],
+])('a member of a group has not restarted after a crash, and %s', (_, ids, impact) => {
+  const events: ClusterEvent[] = [
+    { resource: 'vip', node: 'node2', time: 109_500, kind: 'started', service: 'web' },
+    { ...node1Lost, died: true, resources: ['vip', 'app'] },
+    { ...APP, time: 0, kind: 'started', service: 'web' },
+  ];
+  const services = ids.map((id) => ({ ...buildService(id), names: ['web'] }));
+  const [incident] = groupEventsIntoIncidents({ time: 200_000, events }, { services });
+  expect(incident?.impact).toBe(impact);
+});

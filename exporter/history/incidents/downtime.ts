@@ -205,10 +205,13 @@ export class ServiceDowntimeCalculator {
           !recoveries.some(({ time }) => time >= start);
         if (isOpen && !lacksQuorum)
           return { start, end: now, ending: 'stillDown', isObserved };
-        if (isOpen || hasCrashed) return { ...unmeasured, ending: 'unknown' };
+        const isListed = this.#currentResourceIds.has(part.id);
+        // A resource manager that lists nothing may only have stopped responding.
+        const isDeleted = !isListed && this.#currentResourceIds.size > 0;
+        if (isOpen || hasCrashed)
+          return { ...unmeasured, ending: isDeleted ? 'gone' : 'unknown' };
         const hasFailedAndGone =
-          (event.kind === 'failed' || event.kind === 'unavailable') &&
-          !this.#currentResourceIds.has(part.id);
+          (event.kind === 'failed' || event.kind === 'unavailable') && !isListed;
         return { ...unmeasured, ending: hasFailedAndGone ? 'gone' : 'unproven' };
       });
   }
