@@ -77,7 +77,10 @@ export class HistoryRecorder {
     // The timeline is a new array whenever the records have changed.
     this.#deferQuorumPeriods = memoizeLast((timeline: readonly ClusterEvent[]) => {
       const { records } = store;
-      return () => measureQuorumPeriods(timeline, records, history.resolveNode);
+      return () =>
+        guard.run('quorum periods', () =>
+          measureQuorumPeriods(timeline, records, history.resolveNode),
+        ) ?? new Map();
     });
     this.#shutdowns = new CleanShutdownDetector(
       history,
@@ -104,6 +107,8 @@ export class HistoryRecorder {
   get timeline(): Pick<CorosyncState, 'events' | 'measureQuorumPeriods'> {
     const { events } = this;
     const measure = this.#guard.run('quorum', () => this.#deferQuorumPeriods(events));
+    // Otherwise, the error would be reported until the next request for a page.
+    if (this.#guard.isFailing('quorum periods')) measure?.();
     return { events, ...(measure && { measureQuorumPeriods: measure }) };
   }
 
