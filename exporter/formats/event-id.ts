@@ -14,6 +14,19 @@ export function getEventId(event: ClusterEvent): string {
   );
 }
 
+/**
+ * Returns the IDs that a failed operation can have. The failures of a resource on a node within
+ * one second have the same `plain` ID, so an exporter stores all but the first `withTask`.
+ */
+export function getFailureIds(
+  failure: ClusterEvent,
+  task: string,
+): { readonly plain: string; readonly withTask: string } {
+  const [id, suffix] = [getEventId(failure), ` ${task}`];
+  const plain = id.endsWith(suffix) ? id.slice(0, -suffix.length) : id;
+  return { plain, withTask: plain + suffix };
+}
+
 const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncUnreachableReason, string>> = {
   stopped: 'Cannot connect to Corosync',
   refused: 'Corosync refuses the exporter',

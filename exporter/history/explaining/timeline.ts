@@ -13,7 +13,7 @@ import {
 } from '../exchanging/clock-offset.ts';
 import { mergeAlertPeriodsOfAllExporters } from '../storing/merge-alerts.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
-import { correctOperationTimes, orderOperationsByCall } from './operation-times.ts';
+import { correctOperationTimes, orderOperations } from './operation-times.ts';
 import { dropRepeatedOperatorActions } from './operator-actions.ts';
 import { markPausedNodes } from './pauses.ts';
 import type { ReconstructedRing } from './rings.ts';
@@ -55,7 +55,7 @@ export function buildTimeline(
     ),
   );
   const fencings = unique.filter(({ kind }) => kind === 'fenced');
-  const ordered = orderOperationsByCall(
+  const ordered = orderOperations(
     unique.map((event) => dateFailoverAfterItsCause(event, departures, fencings)),
   );
   return sortNewestFirst([

@@ -1,5 +1,5 @@
 import { isLegacyPeerReportingOwnFailure } from '../../compat/departures.ts';
-import { getEventId } from '../../formats/event-id.ts';
+import { getEventId, getFailureIds } from '../../formats/event-id.ts';
 import type { ParsedPeerHistory } from '../../formats/history-message.ts';
 import {
   type AlertPeriodEvent,
@@ -165,7 +165,8 @@ export class ObservedEventRecorder {
     if (this.#importedLists.has(list)) return;
     this.#importedLists.add(list);
     const events = list.flatMap((source) => convert(source) ?? []);
-    for (const event of events.sort((a, b) => a.time - b.time)) {
+    for (const imported of events.sort((a, b) => a.time - b.time)) {
+      const event = this.#identifyFailure(imported);
       if (!this.#store.markSeen(event)) {
         onKnown?.(event);
         continue;
@@ -174,6 +175,20 @@ export class ObservedEventRecorder {
         this.#onEvent(event);
       this.#store.putEvent(event);
     }
+  }
+
+  /**
+   * Gives a failed operation the ID that it has on this node. A monitor and the restart can fail
+   * within one second, and a peer may have seen only the restart.
+   */
+  #identifyFailure(event: ClusterEvent): ClusterEvent {
+    if (event.kind !== 'failed' || !event.task) return event;
+    const { plain, withTask } = getFailureIds(event, event.task);
+    if (this.#store.findEvent(withTask)) return { ...event, id: withTask };
+    const first = this.#store.findEvent(plain);
+    if (first?.kind !== 'failed') return event;
+    // Versions before 0.8.0 record no task.
+    return { ...event, id: first.task && first.task !== event.task ? withTask : plain };
   }
 
   /** Updates a known event from a peer's version of it. */
