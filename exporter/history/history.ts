@@ -19,6 +19,7 @@ import { buildTimeline } from './explaining/timeline.ts';
 import { FailureCounter, type NodeFailureStats } from './failure-counter.ts';
 import { PEER_WAIT_MS, RecordCloser } from './record-closer.ts';
 import { AlertPeriodRecorder } from './recording/alert-periods.ts';
+import { listCloneStateChanges } from './recording/clone-states.ts';
 import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { listMissedRecoveries } from './recording/missed-recoveries.ts';
@@ -343,11 +344,10 @@ export class EventHistory {
       );
       return id === undefined ? undefined : names.get(id);
     };
-    for (const event of listMissedRecoveries(
-      this.timeline,
-      services,
-      findServingMember,
-    ))
+    for (const event of [
+      ...listMissedRecoveries(this.timeline, services, findServingMember),
+      ...listCloneStateChanges(this.timeline, services),
+    ])
       this.#store.putEvent(event);
   }
 

@@ -26,7 +26,7 @@ export type ClusterEvent = (
   readonly ring?: number | undefined;
   /** For a fencing, when it was seen, in terms that need no clock. */
   readonly seen?: RingTime | undefined;
-  /** For `available`: the resource was found running, and the time of its recovery is unknown. */
+  /** For `available` and `unavailable`: the resource had changed earlier, at an unknown time. */
   readonly isLate?: boolean | undefined;
   /** For a departure, the observations that explain it. */
   readonly evidence?: AbsenceEvidence | undefined;

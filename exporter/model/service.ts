@@ -64,6 +64,8 @@ export interface HaServiceResource {
   readonly recoveryEvent?: 'started' | 'promoted' | undefined;
   /** The resource should be serving clients, but is not. */
   readonly isUnavailable: boolean;
+  /** For a clone without promotion: whether any instance works. Undefined until that is confirmed. */
+  readonly cloneState?: 'serving' | 'down' | undefined;
 }
 
 /**

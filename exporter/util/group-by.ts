@@ -17,11 +17,11 @@ export function groupBy<Item, Key>(
  * Groups items by key, where an item can have several keys and is listed under each of them.
  * The items keep their order, and undefined keys are skipped.
  */
-export function groupByKeys<Item>(
+export function groupByKeys<Item, Key = string>(
   items: Iterable<Item>,
-  getKeys: (item: Item) => readonly (string | undefined)[],
-): ReadonlyMap<string, readonly Item[]> {
-  const groups = new Map<string, Item[]>();
+  getKeys: (item: Item) => readonly (Key | undefined)[],
+): ReadonlyMap<Key, readonly Item[]> {
+  const groups = new Map<Key, Item[]>();
   for (const item of items) {
     for (const key of getKeys(item)) {
       if (key === undefined) continue;

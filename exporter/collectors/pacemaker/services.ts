@@ -8,9 +8,15 @@ import type {
 } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { formatListWithIsOrAre } from '../../util/text.ts';
+import { isCausedByMaintenance } from './causes.ts';
 import { findResourceById } from './lookup.ts';
 import { getCompleteRebootSimulation } from './reboot-simulation.ts';
-import { isFenceDevice, isResourceUnavailable } from './resource-status.ts';
+import {
+  findWhyResourceIsDown,
+  isFenceDevice,
+  isResourceConfirmedDown,
+  isResourceUnavailable,
+} from './resource-status.ts';
 import { getServiceName, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
@@ -96,7 +102,7 @@ function describeService(
   const levelAndText = LEVEL_AND_TEXT_BY_STATUS_KIND[kind];
   return {
     names: [name],
-    parts: resources.map(describePart),
+    parts: resources.map((each) => describePart(each, state)),
     nodes,
     promoted,
     pinnedNodes: status.pinnedNodes?.filter(
@@ -171,12 +177,33 @@ export const listEventsWithServiceNames = (
       : event;
   });
 
-function describePart(resource: PacemakerResource): HaServiceResource {
+function describePart(
+  resource: PacemakerResource,
+  state: PacemakerState,
+): HaServiceResource {
+  const recoveryEvent = getRecoveryEvent(resource);
   return {
     id: resource.id,
     isUnavailable: isResourceUnavailable(resource),
-    recoveryEvent: getRecoveryEvent(resource),
+    recoveryEvent,
+    ...(!recoveryEvent && { cloneState: findCloneState(resource, state) }),
   };
+}
+
+function findCloneState(
+  resource: PacemakerResource,
+  state: PacemakerState,
+): HaServiceResource['cloneState'] {
+  const { active, starting, managed } = resource;
+  if (active.length > 0)
+    return active.every(({ failed }) => failed) ? 'down' : 'serving';
+  if (starting.length > 0) return 'down';
+  // After a refresh, running instances look stopped until they have been probed.
+  const isConfirmed =
+    managed &&
+    isResourceConfirmedDown(resource, state) &&
+    !isCausedByMaintenance(findWhyResourceIsDown(resource, state));
+  return isConfirmed ? 'down' : undefined;
 }
 
 const describeNode = ({

@@ -185,7 +185,12 @@ function dropRepeatedResourceEvents(
       }
       if (!('resource' in event)) return true;
       const previous = previousByResource.get(event.resource);
-      if (isAlreadyKnown(event, previous, nodeOutages) || precedesItsStop(event))
+      // No operation shows that a clone has lost all its instances.
+      const isCloneOutage = event.kind === 'unavailable' && event.isLate;
+      if (
+        !isCloneOutage &&
+        (isAlreadyKnown(event, previous, nodeOutages) || precedesItsStop(event))
+      )
         return false;
       previousByResource.set(event.resource, event);
       return !previous || !isSameOperation(previous, event);

@@ -9,6 +9,7 @@ import { formatDuration } from '../../model/event-text.ts';
 import type { HaService, HaServiceResource } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { getBeginning } from '../explaining/operation-times.ts';
+import { type CloneOutage, listCloneOutages } from './clone-outages.ts';
 
 type ServiceWithParts = Pick<HaService, 'names' | 'parts'>;
 
@@ -78,22 +79,32 @@ export class ServiceDowntimeCalculator {
   readonly #inputs: ServiceDowntimeInputs;
   /** The resources that the resource manager lists now. */
   readonly #currentResourceIds: ReadonlySet<string>;
-  /** The services that each resource is essential for, by their index in the inputs. */
+  /** The services that each resource belongs to, by their index in the inputs. */
   readonly #serviceIndexesByResource: ReadonlyMap<string, readonly number[]>;
   readonly #eventsByResource: ReadonlyMap<string, readonly ClusterEvent[]>;
+  /** The outages of clones, by the events that began and ended them. */
+  readonly #cloneOutagesByEvent: ReadonlyMap<ClusterEvent, readonly CloneOutage[]>;
+  /** The clones without promotion, whose other instances keep serving if one stops. */
+  readonly #cloneIds: ReadonlySet<string>;
   /** The time up to which events were evicted, by resource. The empty key stands for any. */
   readonly #evictedUntilByResource = new Map<string, number>();
 
   constructor(inputs: ServiceDowntimeInputs) {
     const { events } = inputs;
-    const services = addRecordedResources(inputs.services, events);
+    const cloneOutages = listCloneOutages(events);
+    const services = addRecordedResources(inputs.services, events, cloneOutages);
     this.#currentResourceIds = new Set(listResourceIds(inputs.services));
     this.#inputs = { ...inputs, services };
-    // Without a recovery event, a resource has other instances that keep serving.
+    this.#cloneOutagesByEvent = groupByKeys(cloneOutages, ({ cause, recovery }) =>
+      recovery ? [cause, recovery] : [cause],
+    );
+    this.#cloneIds = new Set(
+      services.flatMap(({ parts }) =>
+        parts.filter((part) => !part.recoveryEvent).map(({ id }) => id),
+      ),
+    );
     this.#serviceIndexesByResource = groupByKeys([...services.keys()], (index) =>
-      (services[index]?.parts ?? [])
-        .filter((part) => part.recoveryEvent)
-        .map(({ id }) => id),
+      (services[index]?.parts ?? []).map(({ id }) => id),
     );
     this.#eventsByResource = groupByKeys(events, (event) =>
       'resource' in event ? [event.resource] : [],
@@ -103,14 +114,26 @@ export class ServiceDowntimeCalculator {
         this.#evictedUntilByResource.set(event.resourceId ?? '', event.time);
   }
 
-  /** Whether a service is down while this resource is. */
-  canInterruptService(resourceId: string): boolean {
-    return this.#serviceIndexesByResource.has(resourceId);
+  /** Whether an event can begin or end the downtime of a service. */
+  affectsService(event: ClusterEvent): boolean {
+    return this.#listAffectedIds(event).some((id) =>
+      this.#serviceIndexesByResource.has(id),
+    );
+  }
+
+  /** Lists the resources that an event affects as a whole, and not only in one instance. */
+  #listAffectedIds(event: ClusterEvent): readonly string[] {
+    return [
+      ...listAffectedResourceIds(event).filter((id) => !this.#cloneIds.has(id)),
+      ...(this.#cloneOutagesByEvent.get(event) ?? []).map(({ resource }) => resource),
+    ];
   }
 
   /** Lists the services that were down because of the events of an incident. */
   measure(incident: readonly ClusterEvent[]): IncidentServiceDowntimes {
-    const eventsByResource = groupByKeys(incident, listAffectedResourceIds);
+    const eventsByResource = groupByKeys(incident, (event) =>
+      this.#listAffectedIds(event),
+    );
     const indexes = [...eventsByResource.keys()].flatMap(
       (id) => this.#serviceIndexesByResource.get(id) ?? [],
     );
@@ -145,10 +168,10 @@ export class ServiceDowntimeCalculator {
     part: HaServiceResource,
     incidentEvents: readonly ClusterEvent[],
   ): readonly Interval[] {
-    if (part.recoveryEvent === undefined) return [];
+    const { recoveryEvent = 'started' } = part;
     const { now, lacksQuorum, tokenTimeoutSeconds } = this.#inputs;
     const recoveries = (this.#eventsByResource.get(part.id) ?? []).filter(
-      ({ kind }) => kind === part.recoveryEvent || kind === 'available',
+      ({ kind }) => kind === recoveryEvent || kind === 'available',
     );
     const evictedUntil = Math.max(
       ...[part.id, ''].map((key) => this.#evictedUntilByResource.get(key) ?? -Infinity),
@@ -159,7 +182,8 @@ export class ServiceDowntimeCalculator {
       hasFailedOverFromMissingNode(event, recoveries, detectionMs);
     return incidentEvents
       .filter(
-        (event) => isLostWithNode(event) || interruptsResource(event, part, recoveries),
+        (event) =>
+          isLostWithNode(event) || interruptsResource(event, recoveryEvent, recoveries),
       )
       .map((event): Interval => {
         const isObserved = 'resource' in event;
@@ -225,6 +249,7 @@ export class ServiceDowntimeCalculator {
 function addRecordedResources(
   services: readonly ServiceWithParts[],
   events: readonly ClusterEvent[],
+  cloneOutages: readonly CloneOutage[],
 ): ServiceWithParts[] {
   const knownIds = new Set(listResourceIds(services));
   const all = [...services];
@@ -239,6 +264,10 @@ function addRecordedResources(
     };
     all.push({ names: [event.service], parts: [part] });
   }
+  // The starts of a clone name no service.
+  for (const id of new Set(cloneOutages.map(({ resource }) => resource)))
+    if (!knownIds.has(id))
+      all.push({ names: [id], parts: [{ id, isUnavailable: false }] });
   return Array.from(
     groupByKeys(all, ({ names }) => names),
     ([name, same]) => ({ names: [name], parts: same.flatMap(({ parts }) => parts) }),
@@ -314,7 +343,7 @@ function hasFailedOverFromMissingNode(
  */
 function interruptsResource(
   event: ClusterEvent,
-  { recoveryEvent }: HaServiceResource,
+  recoveryEvent: 'started' | 'promoted',
   recoveries: readonly ClusterEvent[],
 ): boolean {
   const previous = recoveries.find(({ time, isLate }) => time <= event.time && !isLate);

@@ -196,8 +196,7 @@ function group(
   // Resource starts and stops matter only if they interrupt a service: when one instance of a
   // clone moves, the others keep serving, and a fence device works without being started.
   const isRelevant = (event: ClusterEvent) =>
-    !RESOURCE_TRANSITIONS.has(event.kind) ||
-    ('resource' in event && downtimeCalculator.canInterruptService(event.resource));
+    !RESOURCE_TRANSITIONS.has(event.kind) || downtimeCalculator.affectsService(event);
   const nodeEvents = events.filter(
     ({ kind }) => kind === 'loss' || kind === 'membership',
   );
