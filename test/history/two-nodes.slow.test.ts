@@ -89,3 +89,14 @@ test('a peer that fails during a restart of Corosync is reported after a minute'
   expect((await cluster.getIncidents(1)).join()).toContain('node2 left unexpectedly');
   expect(await cluster.scrape(1)).toMatch(/losses_total\{.*node="node2"\} 1$/m);
 });
+
+test('a split is recognized if it begins before the exporter of a rebooted node starts', async () => {
+  const cluster = await play(
+    'crash 2, 1 min, bootWithoutExporter 2, 1 s, partition 1 | 2, 2 s, startExporter 2, 2 min, heal',
+  );
+  for (const id of [1, 2]) {
+    const page = await cluster.renderPage(id);
+    expect(page).toContain('node2 crashed');
+    expect(page).toContain(LOST_CONTACT);
+  }
+});

@@ -207,7 +207,9 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
       firstRingAfter.index <= lastRing.index &&
       lastRing.index < after.ring.index,
   );
-  const bootId = isBootUnrecorded ? undefined : earlier.at(-1)?.record.bootId;
+  const bootId =
+    findOwnSideAfterRestart(gap, inputs)?.record.bootId ??
+    (isBootUnrecorded ? undefined : earlier.at(-1)?.record.bootId);
   const isBackInSameBoot =
     rejoinRing !== undefined && later.some(({ record }) => record.bootId === bootId);
   const { witnessRing, signals, resources, approvedUntil } = collectEvidence(
@@ -259,6 +261,24 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   );
   return { ...failure, kind: 'isolated', evidence: { approvedUntil, ownRecord } };
 }
+
+/**
+ * Returns a node's first record after a restart, if it is of the other side of a split: a quorate
+ * ring with the same number as that of the others. A Corosync that starts alone uses that number
+ * too, so an earlier absence must account for the restart.
+ */
+const findOwnSideAfterRestart = (
+  { lastRing, firstRingWithout }: Gap,
+  { nodeId, rings, restarts }: OutageInputs,
+): RingWithNodeRecord | undefined =>
+  restarts.find(
+    ({ before, after }) =>
+      after.ring.quorate &&
+      after.ring.position === firstRingWithout.position &&
+      rings
+        .slice(before.ring.index + 1, lastRing.index)
+        .some(({ records }) => records.some(({ departures }) => departures?.[nodeId])),
+  )?.after;
 
 /**
  * Returns the ring which shows that the fault was with the missing node, because the others
