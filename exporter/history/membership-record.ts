@@ -32,7 +32,8 @@ export interface MembershipRecord {
   readonly startedAt: number;
   /**
    * Milliseconds from the start of the membership until the recording node's exporter last
-   * noted that it was still running. Steps of the wall clock do not affect it.
+   * noted that it was still running, or until Corosync reported the quorum of the next ring.
+   * Steps of the wall clock do not affect it.
    */
   readonly durationMs: number;
   /** How often `startedAt` was adjusted because the clock was corrected. */

@@ -10,6 +10,7 @@ import { findEqualPartition, REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split
 import { createPastNodeResolver, type PastNodeResolver } from './node-names.ts';
 import { findNodeOutages, type NodeOutage } from './node-outages.ts';
 import {
+  areSameMembership,
   createRingHasMemberPredicate,
   followsCorosyncRestart,
   type ReconstructedRing,
@@ -17,6 +18,9 @@ import {
   ringsShareABootId,
   ringsShareAMember,
 } from './rings.ts';
+
+/** How far apart the exporters on two sides of a split can date the move of a quorum device's vote. */
+const HANDOVER_TOLERANCE_MS = 2_000;
 
 /** The node and quorum events that follow from the membership records, in local time. */
 export interface DerivedMembershipEvents {
@@ -114,7 +118,16 @@ function findPrimaryRings(
     return lead === 0 ? side.index < other.index : lead > 0;
   };
   const quorate = rings.filter((ring) => ring.quorate);
-  return quorate.filter((ring) => !quorate.some((other) => prevailsOver(other, ring)));
+  // A quorum device can move its vote to the other side and back. Each side counts as one ring,
+  // from its first quorum to its last, because no node has left or joined meanwhile.
+  const sides = quorate.map((ring) => {
+    const same = quorate.filter((other) => areSameMembership(ring, other));
+    const { lastSeenAt } = same.at(-1) ?? ring;
+    return { ring, side: { ...(same[0] ?? ring), lastSeenAt } };
+  });
+  return sides
+    .filter(({ side }) => !sides.some((other) => prevailsOver(other.side, side)))
+    .map(({ ring }) => ring);
 }
 
 /** The released values of the key `why` in /api/v1/state. */
@@ -202,7 +215,7 @@ function findJoins(
 /**
  * Returns the events for the loss and return of quorum between two consecutive rings of the
  * primary (quorate) partition. Quorum was lost if no node went directly from the first ring
- * to the second.
+ * to the second, except while another side of a split had it.
  */
 function findQuorumChanges(
   ring: ReconstructedRing,
@@ -226,13 +239,31 @@ function findQuorumChanges(
       (next) => next.bootId === record.bootId && !next.corosyncRestarted,
     );
   if (ringsBetween.length === 0 || ring.records.some(keptQuorum)) return [];
-  const loss: ClusterEvent = {
-    time: Math.min(...ringsBetween.map(({ startedAt }) => startedAt)),
-    kind: 'quorum',
-    quorate: false,
-    resources: lostQuorum.flatMap(({ services = [] }) => services),
-  };
-  return nextRing
-    ? [loss, { time: nextRing.startedAt, kind: 'quorum', quorate: true }]
-    : [loss];
+  const resources = lostQuorum.flatMap(({ services = [] }) => services);
+  const changes: ClusterEvent[] = [];
+  const regainedAt = nextRing?.quorumReportedAt ?? Infinity;
+  let lostAt = Math.min(
+    regainedAt,
+    ...ringsBetween.map((each) => each.quorumReportedAt),
+  );
+  const otherSides = rings
+    .filter(
+      (other) =>
+        other.quorate &&
+        (other.index > ring.index || !ringsShareAMember(ring, other)) &&
+        other.lastSeenAt > lostAt &&
+        other.quorumReportedAt < regainedAt,
+    )
+    .sort((a, b) => a.quorumReportedAt - b.quorumReportedAt);
+  const hasMoved =
+    otherSides.length > 0 || (nextRing && !ringsShareAMember(ring, nextRing));
+  for (const next of [...otherSides, nextRing]) {
+    const time = next?.quorumReportedAt ?? Infinity;
+    if (!hasMoved || time - lostAt >= HANDOVER_TOLERANCE_MS) {
+      changes.push({ time: lostAt, kind: 'quorum', quorate: false, resources });
+      if (next) changes.push({ time, kind: 'quorum', quorate: true });
+    }
+    lostAt = Math.max(lostAt, next?.lastSeenAt ?? lostAt);
+  }
+  return changes;
 }

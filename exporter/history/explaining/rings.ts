@@ -6,7 +6,7 @@ import {
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from '../exchanging/clock-offset.ts';
 import { getRingId, type MembershipRecord } from '../membership-record.ts';
-import type { FractionalRingSequence } from '../ring-position.ts';
+import { type FractionalRingSequence, getRingSequence } from '../ring-position.ts';
 
 /** One Corosync membership, combined from the records of all nodes that recorded it. */
 export interface ReconstructedRing {
@@ -22,6 +22,8 @@ export interface ReconstructedRing {
   readonly quorate: boolean;
   /** When the ring formed, on the local clock. */
   readonly startedAt: number;
+  /** When Corosync reported its quorum, on the local clock. It first waits for a quorum device. */
+  readonly quorumReportedAt: number;
   /** The last time that any member recorded being in this ring, on the local clock. */
   readonly lastSeenAt: number;
   readonly records: readonly MembershipRecord[];
@@ -34,6 +36,9 @@ export interface RingsWithClockOffsets {
   readonly rings: readonly ReconstructedRing[];
   readonly clockOffsets: ClockOffsetMsByBootId;
 }
+
+/** Every membership change takes a moment, which does not count as a wait. */
+const MIN_QUORUM_WAIT_MS = 1_000;
 
 type RingRecords = [MembershipRecord, ...MembershipRecord[]];
 
@@ -54,6 +59,14 @@ export const ringsShareAMember = (
   a: ReconstructedRing,
   b: ReconstructedRing,
 ): boolean => a.members.some((id) => b.members.includes(id));
+
+/** Whether two rings are one membership of Corosync, in which only quorum has changed. */
+export const areSameMembership = (
+  a: ReconstructedRing,
+  b: ReconstructedRing,
+): boolean =>
+  getRingSequence(a.position) === getRingSequence(b.position) &&
+  ringsShareABootId(a, b);
 
 /** Whether each node that recorded a ring had just restarted its Corosync. */
 export const followsCorosyncRestart = ({ records }: ReconstructedRing): boolean =>
@@ -102,6 +115,7 @@ export function reconstructRingsFromRecords(
   }
 
   const previousEndByNode = new Map<number, number>();
+  const previousRecordByNode = new Map<number, MembershipRecord>();
   const rings = Array.from(recordsByRing, ([id, records], index): ReconstructedRing => {
     // A small offset is drift, so it differs from ring to ring.
     const local = records.find(isLocalWitness);
@@ -111,11 +125,22 @@ export function reconstructRingsFromRecords(
         record.startedAt - (local?.startedAt ?? 0),
       ].every((offsetMs) => Math.abs(offsetMs) <= CLOCK_SKEW_TOLERANCE_MS);
     if (local) measureOffsets(records.filter(hasDrifted), local.startedAt);
-    const startedAt = estimateStart(records, clockOffsets, previousEndByNode);
+    const getWaitMs = (record: MembershipRecord): number =>
+      measureQuorumWaitMs(record, previousRecordByNode.get(record.nodeId));
+    const startedAt = estimateStart(
+      records,
+      clockOffsets,
+      (record) => (previousEndByNode.get(record.nodeId) ?? 0) - getWaitMs(record),
+    );
+    // A slow exporter can read the report late.
+    const waitsMs = records.filter(({ startMissed }) => !startMissed).map(getWaitMs);
+    const waitMs = waitsMs.length > 0 ? Math.min(...waitsMs) : 0;
     const unmeasured = records.filter((record) => !clockOffsets.has(record.bootId));
     measureOffsets(unmeasured, startedAt);
-    for (const { nodeId, durationMs } of records)
-      previousEndByNode.set(nodeId, startedAt + durationMs);
+    for (const record of records) {
+      previousEndByNode.set(record.nodeId, startedAt + record.durationMs);
+      previousRecordByNode.set(record.nodeId, record);
+    }
     return {
       id,
       position: records[0].position,
@@ -123,12 +148,30 @@ export function reconstructRingsFromRecords(
       members: records[0].members,
       quorate: records.some(({ quorate }) => quorate),
       startedAt,
-      lastSeenAt: startedAt + Math.max(...records.map(({ durationMs }) => durationMs)),
+      quorumReportedAt: startedAt + waitMs,
+      lastSeenAt:
+        startedAt + Math.max(waitMs, ...records.map(({ durationMs }) => durationMs)),
       records,
       bootIds: records.map((record) => record.bootId),
     };
   });
   return { rings, clockOffsets };
+}
+
+/**
+ * Returns how long Corosync took to report the quorum of a ring. A record begins when its ring
+ * forms, but the node's previous record ends only with that report, so the wait is their overlap.
+ */
+function measureQuorumWaitMs(
+  record: MembershipRecord,
+  previous: MembershipRecord | undefined,
+): number {
+  if (previous?.bootId !== record.bootId) return 0;
+  const overlapMs = previous.startedAt + previous.durationMs - record.startedAt;
+  // An overlap that outlasts the ring comes from a clock that was set back. A current record can
+  // lack a duration.
+  const maxMs = (record.durationMs || MAX_NOTICE_DELAY_MS) + MIN_QUORUM_WAIT_MS;
+  return overlapMs >= MIN_QUORUM_WAIT_MS && overlapMs <= maxMs ? overlapMs : 0;
 }
 
 /** Whether a record says that this exporter saw the ring form, in this boot. */
@@ -224,12 +267,10 @@ function hasResetSequence(
 function estimateStart(
   records: readonly MembershipRecord[],
   clockOffsets: ClockOffsetMsByBootId,
-  previousEndByNode: ReadonlyMap<number, number>,
+  getPreviousEnd: (record: MembershipRecord) => number,
 ): number {
   const witnesses = records.filter(({ startMissed }) => !startMissed);
   const sources = witnesses.length > 0 ? witnesses : records;
-  const getPreviousEnd = ({ nodeId }: MembershipRecord) =>
-    previousEndByNode.get(nodeId) ?? 0;
   const plausible = sources.flatMap((record) => {
     const time = record.startedAt - (clockOffsets.get(record.bootId) ?? 0);
     return time > getPreviousEnd(record) - CLOCK_SKEW_TOLERANCE_MS ? time : [];

@@ -71,7 +71,7 @@ export function listQuorumLosses(
       };
     else losses.push(loss);
   }
-  return losses;
+  return losses.sort((a, b) => a.startedAt - b.startedAt);
 }
 
 const canShareEntry = (a: QuorumLoss, b: QuorumLoss): boolean =>

@@ -3,6 +3,7 @@
 
 import {
   type ClusterEvent,
+  getReturnTime,
   isNodeFailure,
   type PeriodWithoutQuorum,
   type QuorumPeriodsByEvent,
@@ -11,7 +12,9 @@ import type { Node } from '../../model/node.ts';
 import { bootId } from '../clock.ts';
 import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../exchanging/clock-offset.ts';
 import { createPastNodeResolver } from '../explaining/node-names.ts';
+import type { RingWithNodeRecord } from '../explaining/node-restarts.ts';
 import {
+  areSameMembership,
   type ReconstructedRing,
   reconstructRingsFromRecords,
   ringsShareABootId,
@@ -25,8 +28,11 @@ const MAX_START_SPREAD_MS = 2_000;
 interface WitnessedLoss {
   /** The node's first record without quorum. */
   readonly first: MembershipRecord;
-  /** Its next record with quorum, if one is known. */
-  readonly regained: MembershipRecord | undefined;
+  readonly firstRing: ReconstructedRing;
+  /** When Corosync reported the loss, on the node's clock. */
+  readonly lostAt: number;
+  /** When Corosync reported quorum again, on the node's clock, if that is known. */
+  readonly regainedAt: number | undefined;
   /** Its exporter missed the start of a ring, so quorum can have returned earlier. */
   readonly hasGap: boolean;
   /** The node or its Corosync was restarted before it had quorum again. */
@@ -52,20 +58,21 @@ export function measureQuorumPeriods(
   const measureNodes = (
     losses: readonly WitnessedLoss[],
     lastRing: ReconstructedRing,
-    time: number,
+    getStart: (firstRing: ReconstructedRing) => number,
   ): PeriodWithoutQuorum[] =>
-    losses.flatMap(({ first, regained, hasGap, wasRestarted }) => {
+    losses.flatMap(({ first, firstRing, lostAt, regainedAt, hasGap, wasRestarted }) => {
+      const isOver = regainedAt !== undefined;
       // Only the local node is known to be still running.
-      const isMeasurable = regained
-        ? regained.startedAt >= first.startedAt
+      const isMeasurable = isOver
+        ? regainedAt >= first.startedAt
         : first.bootId === bootId;
       if (wasRestarted || !isMeasurable || measured.has(first)) return [];
       measured.add(first);
       return {
         node: resolvePastNode(first.nodeId, lastRing),
         memberIds: lastRing.members,
-        startedAt: regained ? time : first.startedAt,
-        durationMs: regained && regained.startedAt - first.startedAt,
+        startedAt: isOver ? getStart(firstRing) : lostAt,
+        durationMs: isOver ? Math.max(0, regainedAt - lostAt) : undefined,
         isUpperBound: hasGap,
       };
     });
@@ -79,16 +86,47 @@ export function measureQuorumPeriods(
     const losses = lastRing.records
       .filter(({ nodeId }) => !isNodeFailure(event) || nodeId === event.node.id)
       .flatMap((record) => findWitnessedLoss(record, laterRings) ?? []);
+    // The event's time has the better clock correction. An isolation is dated before any wait.
+    const includedWaitMs = isQuorumLoss(event)
+      ? Math.min(...losses.map(({ firstRing }) => getWaitMs(firstRing)))
+      : 0;
+    const getStart = (firstRing: ReconstructedRing): number =>
+      areSameMembership(lastRing, firstRing)
+        ? firstRing.quorumReportedAt
+        : event.time + getWaitMs(firstRing) - includedWaitMs;
     const periods =
       isQuorumLoss(event) &&
       regainedAt !== undefined &&
-      coversCluster(losses, lastRing, laterRings)
+      coversCluster(losses, lastRing, rings)
         ? [measureCluster(losses, event.time, regainedAt)]
-        : measureNodes(losses, lastRing, event.time);
+        : measureNodes(losses, lastRing, getStart);
     periodsByEvent.set(event, periods);
+  }
+  // If a quorum device moves its vote during a split, the side that loses it gets no event.
+  const failures = timeline.filter(isNodeFailure);
+  for (const lastRing of rings.filter(({ quorate }) => quorate)) {
+    const next = rings.find(
+      (ring) => ring.index > lastRing.index && areSameMembership(lastRing, ring),
+    );
+    const split =
+      next &&
+      failures.find(
+        (each) => each.time <= next.startedAt && next.startedAt < getReturnTime(each),
+      );
+    if (!split) continue;
+    const losses = lastRing.records.flatMap(
+      (record) => findWitnessedLoss(record, rings.slice(next.index)) ?? [],
+    );
+    periodsByEvent.set(split, [
+      ...(periodsByEvent.get(split) ?? []),
+      ...measureNodes(losses, lastRing, () => next.quorumReportedAt),
+    ]);
   }
   return periodsByEvent;
 }
+
+const getWaitMs = (ring: ReconstructedRing): number =>
+  ring.quorumReportedAt - ring.startedAt;
 
 const isQuorumLoss = (event: ClusterEvent): boolean =>
   event.kind === 'quorum' && !event.quorate && !event.from;
@@ -108,8 +146,8 @@ function findLastQuorateRing(
     );
   if (!isQuorumLoss(event)) return undefined;
   // The timeline also corrects small offsets of the peers' clocks, so the times can differ.
-  const getDistanceMs = ({ startedAt }: ReconstructedRing): number =>
-    Math.abs(startedAt - event.time);
+  const getDistanceMs = ({ quorumReportedAt }: ReconstructedRing): number =>
+    Math.abs(quorumReportedAt - event.time);
   const [first] = rings
     .filter(
       (ring) => !ring.quorate && getDistanceMs(ring) < MIN_CORRECTED_CLOCK_OFFSET_MS,
@@ -128,40 +166,59 @@ function findWitnessedLoss(
   last: MembershipRecord,
   laterRings: readonly ReconstructedRing[],
 ): WitnessedLoss | undefined {
-  const own: MembershipRecord[] = [];
-  for (const { records } of laterRings) {
-    own.push(...records.filter(({ nodeId }) => nodeId === last.nodeId));
-    if (own.at(-1)?.quorate) break;
+  const own: RingWithNodeRecord[] = [];
+  for (const ring of laterRings) {
+    for (const record of ring.records)
+      if (record.nodeId === last.nodeId) own.push({ ring, record });
+    if (own.at(-1)?.record.quorate) break;
   }
-  const followsRestart = (record: MembershipRecord): boolean =>
+  const followsRestart = ({ record }: RingWithNodeRecord): boolean =>
     record.bootId !== last.bootId || record.corosyncRestarted === true;
+  const getReportTime = ({ ring, record }: RingWithNodeRecord): number =>
+    record.startedAt + getWaitMs(ring);
   const [first] = own;
-  if (!first || first.quorate || first.startMissed || followsRestart(first))
+  if (
+    !first ||
+    first.record.quorate ||
+    first.record.startMissed ||
+    followsRestart(first)
+  )
     return undefined;
+  const regained = own.find(({ record }) => record.quorate);
   return {
-    first,
-    regained: own.find(({ quorate }) => quorate),
-    hasGap: own.some(({ startMissed }) => startMissed),
+    first: first.record,
+    firstRing: first.ring,
+    lostAt: getReportTime(first),
+    regainedAt: regained && getReportTime(regained),
+    hasGap: own.some(({ record }) => record.startMissed),
     wasRestarted: own.some(followsRestart),
   };
 }
 
 /**
- * Whether every node that had quorum before or after a loss has recorded that loss. Any other
- * node may have had quorum meanwhile, with a quorum device even on its own.
+ * Whether every node that can have had quorum meanwhile has recorded a loss. A quorum device can
+ * give its vote to absent nodes, so they are ruled out only if a majority has broken up.
  */
 function coversCluster(
   losses: readonly WitnessedLoss[],
   lastRing: ReconstructedRing,
-  laterRings: readonly ReconstructedRing[],
+  rings: readonly ReconstructedRing[],
 ): boolean {
-  const nextRing = laterRings.find(({ quorate }) => quorate);
-  return (
-    nextRing !== undefined &&
-    [...lastRing.members, ...nextRing.members].every((id) =>
-      losses.some(({ first }) => first.nodeId === id),
-    )
-  );
+  const nextRing = rings.slice(lastRing.index + 1).find(({ quorate }) => quorate);
+  if (!nextRing) return false;
+  const knownIds = new Set([
+    ...rings.slice(0, lastRing.index + 1).flatMap(({ members }) => members),
+    ...lastRing.records.flatMap(({ memberNames = {} }) =>
+      Object.keys(memberNames).map(Number),
+    ),
+  ]);
+  const hasMajorityBrokenUp =
+    2 * lastRing.members.length > knownIds.size &&
+    !losses.some(({ firstRing }) => areSameMembership(lastRing, firstRing));
+  return [
+    ...(hasMajorityBrokenUp ? lastRing.members : knownIds),
+    ...nextRing.members,
+  ].every((id) => losses.some(({ first }) => first.nodeId === id));
 }
 
 function measureCluster(
@@ -169,7 +226,7 @@ function measureCluster(
   lostAt: number,
   regainedAt: number,
 ): PeriodWithoutQuorum {
-  const starts = losses.map(({ first }) => first.startedAt);
+  const starts = losses.map((each) => each.lostAt);
   return {
     node: undefined,
     memberIds: losses.map(({ first }) => first.nodeId),
@@ -178,7 +235,7 @@ function measureCluster(
     isUpperBound:
       Math.max(...starts) - Math.min(...starts) > MAX_START_SPREAD_MS ||
       losses.some(
-        ({ regained, hasGap, wasRestarted }) => !regained || hasGap || wasRestarted,
+        (each) => each.regainedAt === undefined || each.hasGap || each.wasRestarted,
       ),
   };
 }

@@ -66,14 +66,19 @@ export class CleanShutdownDetector implements RingJoinListener {
    */
   enter(rings: readonly JoinedRing[]): void {
     const lock = this.#getRebootLock();
+    const quorumReportedAt = Date.now();
     this.#queue = this.#queue
-      .then(() => this.#record(rings, lock))
+      .then(() => this.#record(rings, lock, quorumReportedAt))
       .catch((error) =>
         log.error('Cannot record a membership', { error: error?.stack }),
       );
   }
 
-  async #record(rings: readonly JoinedRing[], lock: RebootLockState): Promise<void> {
+  async #record(
+    rings: readonly JoinedRing[],
+    lock: RebootLockState,
+    quorumReportedAt: number,
+  ): Promise<void> {
     let result = await this.#readShutdownCount();
     // A failure must reach the disk before a watchdog resets this node. After an exporter has
     // left first, the departure is probably planned, and a slow Corosync gets more time.
@@ -89,15 +94,20 @@ export class CleanShutdownDetector implements RingJoinListener {
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
     for (const ring of rings) {
       const departures = this.#classifyDepartures(ring, shutdownCount, lock);
-      // Of rings that arrive together, each leaves the announcements that it does not need to the next.
       const explainedCount =
         (this.#history.currentMembership?.shutdownCount ?? Infinity) +
         Object.keys(departures).length;
-      const count =
-        ring.heldBackMs === undefined
-          ? shutdownCount
-          : Math.min(shutdownCount, explainedCount);
-      this.#history.recordMembership({ ...ring, shutdownCount: count, departures });
+      this.#history.recordMembership({
+        ...ring,
+        quorumReportedAt,
+        shutdownCount,
+        departures,
+        // Rings that were held back arrive together. Each leaves its spare announcements to the next.
+        ...(ring.heldBackMs !== undefined && {
+          quorumReportedAt: ring.startedAt,
+          shutdownCount: Math.min(shutdownCount, explainedCount),
+        }),
+      });
     }
   }
 

@@ -38,6 +38,8 @@ const WATCHDOG_HEARTBEAT_INTERVAL_MS = 10_000;
  * left, such as whether they announced a shutdown.
  */
 export interface MembershipChange extends JoinedRing {
+  /** When Corosync reported whether the ring has quorum. The default is now. */
+  readonly quorumReportedAt?: number | undefined;
   /** The members of the previous ring that are missing from this one, by node ID. */
   readonly departures?: Readonly<Record<number, NodeDepartureObservation>> | undefined;
   /**
@@ -125,10 +127,7 @@ export class MembershipLog {
     // If the exporter missed the start of this ring, the end of the last one is unknown.
     if (previous && !entry.predatesConnection)
       this.#store.putRecord({
-        ...extendRecordDurationToNow(previous),
-        ...(entry.heldBackMs !== undefined && {
-          durationMs: Math.max(1, entry.startedAt - previous.startedAt),
-        }),
+        ...endRecord(previous, entry.quorumReportedAt),
         services: this.servicesByNode.get(localNodeId),
       });
     const record = {
@@ -323,6 +322,13 @@ function listRecordsBefore(
     ({ nodeId, position }) =>
       !rings.some((ring) => ring.position <= position && ring.members.includes(nodeId)),
   );
+}
+
+/** Returns a copy of a local record that ends at a recent time, even if a heartbeat has followed. */
+function endRecord(record: MembershipRecord, time = Date.now()): MembershipRecord {
+  const { durationMs } = extendRecordDurationToNow(record);
+  const excessMs = Math.max(0, Date.now() - time);
+  return { ...record, durationMs: Math.max(0, durationMs - excessMs) };
 }
 
 const measureBytes = (record: MembershipRecord): number =>
