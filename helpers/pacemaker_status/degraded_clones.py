@@ -2,6 +2,7 @@
 from typing import Iterator
 from xml.etree.ElementTree import Element
 
+from .placement import ResourcePlacement
 from .search import CauseSearch
 
 # These causes take an instance from a clone, or keep it from returning. A node that is offline, in standby or in
@@ -51,3 +52,15 @@ def find_unrecovered_clones(search: CauseSearch, local_node: str) -> Iterator[El
         others = sorted(node for node in repair.nodes if (node, resource) not in before.active)
         if others:
             yield Element('degraded', resource=resource, other=others[0])
+
+
+def find_blocked_clones(before: ResourcePlacement, local_node: str) -> Iterator[Element]:
+    """Yields the clones and bundles on this node whose instance on another node has failed and is blocked.
+
+    The scheduler counts such an instance as active, and even as promoted, although it serves no clients.
+    """
+    replicated = (before.cloned | before.bundled) - before.auxiliary
+    for node, resource in sorted(before.blocked):
+        host = min(before.hosts_by_guest_node.get(node) or {node}) if resource in before.bundled else node
+        if resource in replicated and host != local_node and (local_node, resource) in before.active:
+            yield Element('degraded', resource=resource, other=host)

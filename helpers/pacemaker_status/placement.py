@@ -57,9 +57,11 @@ class ResourcePlacement:
             for each in bundle.iter('resource')
             if re.fullmatch(re.escape(bundle.get('id', '')) + r'-(\d+|ip-.*)', each.get('id', ''))
         }
-        # Both hold pairs of node and resource. A resource on a guest node is also active on that node's host.
+        # These hold pairs of node and resource. A resource on a guest node is also active on that node's host.
         self.active: Set[Tuple[str, str]] = set()
         self.unmanaged: Set[Tuple[str, str]] = set()
+        # The active instances that have failed, and that a failed stop or on-fail=block keeps from being recovered.
+        self.blocked: Set[Tuple[str, str]] = set()
         # Has an entry for every resource, which is empty if the resource is not serving.
         self.serving_nodes: Dict[str, Set[str]] = {}
         # By service. A service is a resource, except that each instance of a globally unique clone is one of its own.
@@ -84,6 +86,8 @@ class ResourcePlacement:
                 self.hosts_by_guest_node[guest_node_by_resource[instance.get('id')]] = nodes
             if is_serving:
                 serving_nodes |= nodes
+            if instance.get('failed') == 'true' and instance.get('blocked') == 'true':
+                self.blocked |= {(node, resource) for node in nodes}
             # crm_mon also shows a resource as unmanaged when a failed stop has blocked it.
             is_unmanaged = instance.get('managed') == 'false' and instance.get('blocked') != 'true'
             if is_unmanaged and not instance.get('resource_agent', '').startswith('stonith:'):

@@ -13,7 +13,7 @@ from xml.etree.ElementTree import Element, tostring
 from .attribute_rules import AttributeRules, Dependency
 from .cib import is_positive
 from .cib_edits import is_promoted_late
-from .degraded_clones import find_degraded_clones, find_unrecovered_clones
+from .degraded_clones import find_blocked_clones, find_degraded_clones, find_unrecovered_clones
 from .failure_log import log_failure, log_recovery
 from .interruptions import Phase, list_dependents
 from .placement import Instance, ResourcePlacement, strip_instance_number
@@ -89,7 +89,11 @@ class RebootSimulation:
 
     def find_degraded(self) -> List[Element]:
         """Returns the clones on this node that have already lost an instance elsewhere."""
-        return [*find_degraded_clones(self.current, self.node), *find_unrecovered_clones(self.current, self.node)]
+        return [
+            *find_blocked_clones(self.before, self.node),
+            *find_degraded_clones(self.current, self.node),
+            *find_unrecovered_clones(self.current, self.node),
+        ]
 
     def simulate_cycle(self, cluster: SimulatedCluster, begin_phase: Callable[[str], None]) -> Iterator[Element]:
         """Yields the violated invariants, the interruptions and the assumptions."""

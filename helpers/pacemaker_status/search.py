@@ -113,6 +113,10 @@ class CauseSearch:
     def is_serving_after(self, resource: str, transition: Iterable[Action]) -> bool:
         """Returns whether a resource would be serving after a transition. A unique clone must also lose no instance."""
         actions = [action for action in transition if action.subject == resource and action.kind not in FENCING_CAUSES]
+        # The scheduler can choose a replica whose stop has failed as the next primary.
+        if self.failed_node:
+            blocked = self.placement.blocked
+            actions = [each for each in actions if each.kind != 'Promote' or (each.node, resource) not in blocked]
         # Any instance of a fence device can do the work of the others.
         is_unique = resource in self.placement.unique and resource not in self.placement.auxiliary
         if self.failed_node and is_unique and self.loses_unique_instance(resource, actions):

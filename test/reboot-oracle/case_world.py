@@ -105,9 +105,9 @@ class CaseWorld(World):
 
     def list_degraded(self, node):
         """Returns the clones and bundles on a node that have fewer instances than at first, and lost one elsewhere."""
-        running = self.list_instances_by_host()
-        initial, current = (Counter(name for name, _, _ in each) for each in (self.initial, running))
-        placed = {(name, where) for name, where, _ in running}
+        working = {each._replace(node=self.get_host(each.node)) for each in self.working}
+        initial, current = (Counter(name for name, _, _ in each) for each in (self.initial, working))
+        placed = {(name, where) for name, where, _ in working}
         return sorted({
             name for name, where, _ in self.initial
             if where != node and (name, where) not in placed and (name, node) in placed and current[name] < initial[name]

@@ -8,6 +8,7 @@ interface Result {
   readonly node: string;
   readonly outcome: string;
   readonly code?: string;
+  readonly reason: string;
   /** The checks that refuse the reboot on the node itself. */
   readonly checks: readonly string[];
   readonly services?: readonly InterruptedService[];
@@ -189,6 +190,21 @@ test('the approval lists what the timing of the agents can move, and nothing els
     { name: 'reports', effect: 'mayMove' },
   ]);
   expect(listServices('depends-on-role', 'node2')).toEqual([]);
+});
+
+test('a blocked primary does not stand in for the replicas that work', async () => {
+  const results = await compare(
+    ...['blocked-primary', 'blocked-in-group', 'blocked-in-bundle'].map(
+      (name) => `test/reboot-oracle/cases/${name}.xml`,
+    ),
+  );
+  const replicas = results.filter(({ node }) => node !== 'node1');
+  for (const { checks, reason } of replicas) {
+    expect(checks).toEqual(['PacemakerRebootUnsafe/degraded']);
+    expect(reason).toContain('instance on node1 has failed, and is blocked');
+  }
+  // Only the group has a second replica.
+  expect(replicas.map(({ ready }) => ready.db)).toEqual([false, true, true, false]);
 });
 
 test('no reboot is approved while Pacemaker has an instance to start', async () => {

@@ -51,7 +51,7 @@ class Replay:
 
 def judge_reboot(original, node):
     """Returns the effects of a clean reboot, and the other facts that justify a refusal."""
-    world, before = deepcopy(original), original.running
+    world, before = deepcopy(original), original.working
     services = {each.service for each in before}
 
     leaving = Replay(world, node)
@@ -64,7 +64,7 @@ def judge_reboot(original, node):
     exclusive = {each.service for each in left if each.role == 'primary' or each.service not in world.replicated}
     exclusive -= list_serving(world.running - left)
     leaving.apply(world.settle(f'--node-down={node}', f'--quorum={str(world.keeps_quorum).lower()}'))
-    absent = world.running
+    absent = world.working
 
     returning = Replay(world)
     constraints = world.cib.find('configuration/constraints')
@@ -82,7 +82,7 @@ def judge_reboot(original, node):
         'fenced': sorted(leaving.fenced | returning.fenced),
         'duplicated': sorted((exclusive & list_serving(absent)) | leaving.duplicated | returning.duplicated),
         'stopped': sorted(stopped),
-        'remains_down': sorted({service for service, _ in count_instances(before) - count_instances(world.running)}),
+        'remains_down': sorted({service for service, _ in count_instances(before) - count_instances(world.working)}),
         'interrupted': sorted((leaving.interrupted | returning.interrupted) & services - stopped),
         # A replica that stops is no outage, but an approval may name it.
         'inactive': sorted(inactive),
@@ -114,6 +114,6 @@ def judge_crash(original, node):
     local = [each for each in original.running if original.get_host(each.node) == node]
     if local and world.can_fence(node):
         world.settle(f'--node-fail={node}', f'--quorum={str(world.keeps_quorum).lower()}')
-    elsewhere = {(each.service, each.role) for each in world.running if world.get_host(each.node) != node}
+    elsewhere = {(each.service, each.role) for each in world.working if world.get_host(each.node) != node}
     lost = {each.service for each in local if elsewhere.isdisjoint({(each.service, 'primary'), (each.service, each.role)})}
     return {each.service.split(':')[0]: True for each in local} | {service.split(':')[0]: False for service in lost}

@@ -41,6 +41,8 @@ class World:
         self.keeps_quorum = len(nodes) > 2 or quorum != 'majority'
         self.schema, self.is_validated = cib.get('validate-with'), False
         self.running, self.online = set(), set()
+        # The running instances, without those that have failed and that Pacemaker has blocked.
+        self.working = set()
         # The host of each guest node.
         self.hosts = {}
         # By the ID of a resource, an instance or a container. Fence devices and the other parts of a bundle are missing.
@@ -121,7 +123,7 @@ class World:
         self.online = {each.get('name') for each in status.iterfind('nodes/node[@online="true"][@pending="false"]')}
         # After its host is fenced, a container's resource keeps its history until the container starts again.
         self.online -= {guest for guest, host in self.hosts.items() if host is None}
-        self.running = set()
+        self.running, self.working = set(), set()
         for top in status.iterfind('resources/*'):
             for resource in top.iter('resource'):
                 service = self.name_service(resource, top)
@@ -131,7 +133,10 @@ class World:
                 if top.tag == 'bundle' or top.tag == 'clone' and top.get('unique') != 'true':
                     self.replicated.add(service)
                 nodes = self.online & {each.get('name') for each in resource.iterfind('node')}
-                self.running |= {Instance(service, node, ROLES.get(resource.get('role'), 'started')) for node in nodes}
+                instances = {Instance(service, node, ROLES.get(resource.get('role'), 'started')) for node in nodes}
+                self.running |= instances
+                if not resource.get('failed') == resource.get('blocked') == 'true':
+                    self.working |= instances
 
     def name_service(self, resource, top):
         """Returns the service of a resource in a status. The containers stand for a bundle only if it has no resource."""

@@ -10,9 +10,10 @@ import {
   addStatusDetailsToObstacle,
   createUnmanagedResourceObstacle,
   isFenceDevice,
+  isInstanceUnrecoverable,
   listInstancesServingClients,
 } from './resource-status.ts';
-import type { PacemakerResource, PacemakerState } from './state.ts';
+import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
 
 /** The result of simulating the failure of one node. */
 export interface NodeFailureSimulationResult {
@@ -49,22 +50,30 @@ export const listResourceIdsServedOnlyByNode = (
     .map(({ id }) => id);
 
 /**
- * Whether a resource also has an active instance on a node other than `nodeName`. If the
- * instance on `nodeName` is promoted, the other one must be promoted too. In a globally unique
- * clone, the other instances do not count.
+ * Lists the active instances on other nodes that could do the work of the one on `nodeName`. If
+ * that one is promoted, they must be promoted too. A globally unique clone has none.
  */
-export function isResourceServedByOtherNode(
+function listEquivalentInstances(
   { active, isUnique }: PacemakerResource,
   nodeName: string,
-): boolean {
-  if (isUnique) return false;
+): ResourceInstance[] {
+  if (isUnique) return [];
   const isPromotedHere = active.some(
     ({ node, promoted }) => node === nodeName && promoted,
   );
-  return active.some(
+  return active.filter(
     ({ node, promoted }) => node !== nodeName && (promoted || !isPromotedHere),
   );
 }
+
+/** Whether a working instance on another node does the work of the one on `nodeName`. */
+export const isResourceServedByOtherNode = (
+  resource: PacemakerResource,
+  nodeName: string,
+): boolean =>
+  listEquivalentInstances(resource, nodeName).some(
+    (instance) => !isInstanceUnrecoverable(resource, instance),
+  );
 
 /**
  * Lists why the resources on a node could not fail over if that node failed, according to
@@ -131,7 +140,12 @@ function findFailoverCause(
   // After a takeover by hand, the scheduler takes the old primary for a promoted instance.
   if (!cause && resource.promotable && resource.unmanagedBy)
     return createUnmanagedResourceObstacle(resource);
-  return cause && addStatusDetailsToObstacle(cause, resource, state);
+  if (cause) return addStatusDetailsToObstacle(cause, resource, state);
+  // The simulation has relied on these instances, but none of them works.
+  const nodes = listEquivalentInstances(resource, failedNode).map(({ node }) => node);
+  if (nodes.length === 0) return undefined;
+  const failure: ResourceObstacle = { kind: 'failed', name: resource.id, nodes };
+  return addStatusDetailsToObstacle(failure, resource, state);
 }
 
 /**

@@ -29,6 +29,19 @@ export const isUnmanaged = ({ managed, blocked }: PacemakerResource): boolean =>
   !managed && !blocked;
 
 /**
+ * Whether an instance has failed, and Pacemaker will not recover it, because the resource is
+ * blocked or unmanaged. crm_mon and the scheduler still count it as active.
+ */
+export function isInstanceUnrecoverable(
+  { managed, blocked, duplicates = [] }: PacemakerResource,
+  { failed = false, failureIgnored }: ResourceInstance,
+): boolean {
+  // crm_mon can show an unmanaged resource as failed just because it runs twice.
+  const isUnattended = !managed && duplicates.length === 0;
+  return failed && !failureIgnored && (blocked || isUnattended);
+}
+
+/**
  * Lists the instances of a resource that serve clients: the promoted ones if the resource is
  * promotable, and otherwise all active ones.
  */

@@ -88,6 +88,36 @@ test('each instance of a globally unique clone has its own promotion score', () 
   );
 });
 
+/** Lets a monitor and the following stop fail on node2, and lists what could not fail over from node1. */
+function listNotReadyAfterFailedStop(
+  cluster: Scheduler,
+  id: string,
+  intervalMs: number,
+): string[] {
+  cluster.settle(
+    `--op-inject=${id}_monitor_${intervalMs}@node2=1`,
+    `--op-fail=${id}_stop_0@node2=1`,
+  );
+  return cluster.findFailoverBlockers('node1').flatMap(({ resources }) => resources);
+}
+
+test('nothing fails over to an instance, a replica or a container whose stop has failed', () => {
+  const web = new Scheduler({ resources: clone('web-clone', primitive('web')) });
+  expect(listNotReadyAfterFailedStop(web, 'web', 10_000)).toEqual(['web']);
+  const db = new Scheduler({
+    resources: clone('db-clone', database, { promotable: 'true' }),
+    attributes: { 1: { 'master-db': 10 }, 2: { 'master-db': 5 } },
+  });
+  expect(listNotReadyAfterFailedStop(db, 'db', 10_000)).toEqual(['db']);
+  const box = new Scheduler({
+    resources: bundle('replicas="2"').replace(
+      'control-port="3121"',
+      'ip-range-start="192.0.2.1"',
+    ),
+  });
+  expect(listNotReadyAfterFailedStop(box, 'box-podman-1', 60_000)).toEqual(['box']);
+});
+
 test('two fixes that are both needed are combined into one command', () => {
   const cluster = new Scheduler({
     nodes: 1,

@@ -66,6 +66,27 @@ test('without quorum nothing fails over unless Pacemaker ignores quorum, and fre
   expect(listNotReadyWith('ignore')).toEqual([]);
 });
 
+test.each([
+  ['is being recovered', {}, []],
+  ['is unmanaged', { managed: false }, ['web']],
+  [
+    'is an unmanaged second copy',
+    { managed: false, duplicates: ['node1', 'node2'] },
+    [],
+  ],
+])(
+  'a failed instance is no substitute if it stays failed: one that %s',
+  (_, more, notReady) => {
+    const active = [
+      { node: 'node1', promoted: false },
+      { node: 'node2', promoted: false, failed: true },
+    ];
+    const state = buildPacemaker([buildResource('web', [], { ...more, active })]);
+    const simulation = { node: 'node1', causes: new Map(), quorate: true };
+    expect(listNotReady(state, simulation)).toEqual(notReady);
+  },
+);
+
 test('a database fails over only if it can be promoted on another node', () => {
   const state = buildPacemaker([
     buildResource('db', ['node1*', 'node2'], { promotable: true }),

@@ -8,7 +8,10 @@ import {
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import type { HaServiceStatus } from '../../../exporter/model/service.ts';
+import type {
+  FailoverBlocker,
+  HaServiceStatus,
+} from '../../../exporter/model/service.ts';
 import { adaptToInstalledPacemaker } from '../../lab/pacemaker-release.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { type Assessment, assess, findStatus } from './assess.ts';
@@ -157,8 +160,7 @@ export class Scheduler {
     const state = this.readState();
     const { services, problems } = assess(state, (node) => {
       if (!state.nodes.some(({ name, online }) => name === node && online)) return {};
-      const causes = parseSimulatedObstacles(this.#search('explain', node));
-      const losses = findFailoverBlockers(state, { node, causes, quorate: true });
+      const losses = this.findFailoverBlockers(node, state);
       return {
         blockedResources: losses.flatMap(({ resources }) => resources),
         failoverBlockers: losses,
@@ -169,6 +171,12 @@ export class Scheduler {
       services,
       problems: problems.filter(({ check }) => check.id !== 'PacemakerFencingDisabled'),
     };
+  }
+
+  /** Returns why the resources on a node could not fail over. */
+  findFailoverBlockers(node: string, state = this.readState()): FailoverBlocker[] {
+    const causes = parseSimulatedObstacles(this.#search('explain', node));
+    return findFailoverBlockers(state, { node, causes, quorate: true });
   }
 
   /** Returns the status of one service. */

@@ -200,7 +200,10 @@ function mergeInstances(
 ): PacemakerResource {
   const activeByNode = new Map<string, ResourceInstance>();
   for (const instance of [...first.active, ...second.active]) {
-    if (instance.promoted || !activeByNode.has(instance.node))
+    // The working address of a bundle's replica must not hide its blocked container.
+    const isBlockedPart =
+      second.id === second.bundle && second.blocked && instance.failed;
+    if (instance.promoted || isBlockedPart || !activeByNode.has(instance.node))
       activeByNode.set(instance.node, instance);
   }
   return {

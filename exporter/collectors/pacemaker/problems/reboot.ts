@@ -5,7 +5,7 @@ import * as checks from '../checks/reboot.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import type { FailoverPredictionsByNodeId } from '../failover-status.ts';
 import { findFencingObstacle, isCertain, listFenceDevices } from '../fencing.ts';
-import { findNodeByName } from '../lookup.ts';
+import { findNodeByName, findResourceById } from '../lookup.ts';
 import {
   getCompleteRebootSimulation,
   isKnownHarm,
@@ -213,10 +213,17 @@ function reportRisk(
     case 'degraded':
       return report(
         kind,
-        `it has already lost its instance on ${otherNode}`,
+        describeLostInstance(resource, otherNode, state),
         'crm_mon --one-shot --inactive --failcounts',
       );
   }
+}
+
+function describeLostInstance(id: string, node: string, state: PacemakerState): string {
+  const { blocked, active = [] } = findResourceById(state, id) ?? {};
+  return blocked && active.some((each) => each.node === node && each.failed)
+    ? `its instance on ${node} has failed, and is blocked`
+    : `it has already lost its instance on ${node}`;
 }
 
 function reportHangingShutdown(node: string, state: PacemakerState): Problem {
