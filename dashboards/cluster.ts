@@ -41,6 +41,9 @@ import {
 /** A Corosync that cannot form a membership keeps reporting its last quorum and votes. */
 const outdatedQuorum = `(${selectInCluster('corosync_totem_firewall_or_nic_failure')} == 1 and ${selectInCluster('corosync_quorum_quorate')} == 1)`;
 
+/** The nodes of one partition differ if a quorum device votes for only some of them. */
+const spareVotes = `${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')} unless ${outdatedQuorum}`;
+
 const readLowest = (metric: string, labels = ''): string =>
   readStep('min', selectInCluster(metric, labels));
 const readHighest = (metric: string, labels = ''): string =>
@@ -269,7 +272,16 @@ export const clusterDashboard = createDashboard(
       description:
         'Votes that the cluster can lose and keep quorum. A negative value is the number of votes that are missing.',
       queries: {
-        spare: `max(${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')} unless ${outdatedQuorum})`,
+        spare: describeQuery(
+          'the votes beyond quorum',
+          joinAlternatives(
+            [
+              'The quorate node with the fewest votes.',
+              `min(${spareVotes} and ${selectInCluster('corosync_quorum_quorate')} == 1)`,
+            ],
+            ['Without quorum, the node with the most.', `max(${spareVotes})`],
+          ),
+        ),
       },
       width: 4,
       height: 3,

@@ -63,7 +63,7 @@ export function countVotesWithoutNode(
  * member would lose quorum, or if that is unknown.
  */
 export function countSpareVotes(state: CorosyncState): number | undefined {
-  const { votes, members, peerReports } = state;
+  const { votes, members, peerReports, totalVotesAtPeer = Infinity } = state;
   // Where Corosync cannot write, it exits at the next failure of another node.
   const canAllWrite = Object.values(peerReports).every(
     ({ isStateDirWritable }) => isStateDirWritable !== false,
@@ -71,7 +71,7 @@ export function countSpareVotes(state: CorosyncState): number | undefined {
   return canAllWrite &&
     votes &&
     members?.every((id) => keepsQuorumWithoutNode(state, id))
-    ? votes.totalVotes - votes.quorum
+    ? Math.min(votes.totalVotes, totalVotesAtPeer) - votes.quorum
     : undefined;
 }
 
@@ -135,7 +135,7 @@ const countDeviceVotes = (votes: VotequorumInfo): number =>
  * Returns the number of quorum votes that a node has, or NaN if the node is not in the
  * configuration.
  */
-function getNodeVotes(
+export function getNodeVotes(
   { votes, configuration }: VoteCountState,
   nodeId: number,
 ): number {

@@ -139,7 +139,9 @@ export function describeQuorum(state: ClusterState): string {
   // During a membership change, it is not known whether the new members have quorum.
   if (!state.quorum?.quorate || state.syncing || isUnableToFormCluster(state))
     return '';
-  const hasNoSpareVote = state.votes && state.votes.totalVotes === state.votes.quorum;
+  // A quorum device can vote for some nodes only.
+  const totals = [state.votes?.totalVotes, state.totalVotesAtPeer];
+  const hasNoSpareVote = state.votes && totals.includes(state.votes.quorum);
   const votes = hasNoSpareVote ? 0 : countSpareVotes(state);
   if (votes === undefined) return 'The cluster is quorate.';
   return votes === 0

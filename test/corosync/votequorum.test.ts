@@ -10,6 +10,7 @@ import {
 import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/event.ts';
+import { describeQuorum } from '../../exporter/status/summary.ts';
 import { VotequorumFlag as Flag } from '../../src/index.ts';
 import { runCollectorChecks } from '../collectors/run-collector-checks.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
@@ -327,6 +328,25 @@ test('a node that has most of the votes is a note, unless missing votes make it 
     ['node1', Infinity],
     ['node2', 300],
   ]);
+});
+
+test('a node that alone has the vote of the quorum device warns that it must not fail', () => {
+  const flags = Flag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  const state = {
+    ...buildCluster({ nodes: 2, device: 1, flags }),
+    totalVotesAtPeer: 2,
+  };
+  expect(findProblems(state, 'CorosyncOneVoteFromQuorumLoss')).toMatchObject([
+    { labels: { node: 'node1' }, forSeconds: 300, owners: ['node1'] },
+  ]);
+  expect(describeQuorum(state)).toContain('cannot lose another vote');
+});
+
+test('a vote of the quorum device that a peer lacks is not to spare', () => {
+  const flags = Flag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  const state = buildCluster({ nodes: 4, device: 1, flags });
+  expect(countSpareVotes(state)).toBe(2);
+  expect(countSpareVotes({ ...state, totalVotesAtPeer: 4 })).toBe(1);
 });
 
 test('in a cluster that never has a spare vote, that problem is informational', () => {

@@ -187,6 +187,34 @@ describe.each(['grafana-data-oldest', '@grafana/data'])('with %s', (name) => {
   );
 });
 
+const spareVoteQueries = panels
+  .filter(({ title }) => ['Votes to spare', 'Clusters'].includes(title))
+  .flatMap(({ targets }) => targets.map(({ expr }) => expr))
+  .filter((expr) => expr.includes('corosync_votequorum_quorum_votes'));
+
+test('no vote is to spare if the quorum device votes for only one of two nodes', () =>
+  withQueryServer(async (server) => {
+    const toSeries = (instance: string, votes: number) =>
+      Object.entries({
+        corosync_quorum_quorate: 1,
+        corosync_votequorum_total_votes: votes,
+        corosync_votequorum_quorum_votes: 2,
+      }).map(([__name__, value]) => ({
+        labels: { __name__, cluster: 'pair', instance },
+        samples: [[0, value] as const],
+      }));
+    await server.write([...toSeries('node1', 3), ...toSeries('node2', 2)]);
+    const manual = readFileSync('docs/metrics.md', 'utf8');
+    const [, commonQuery = ''] = /to spare\?.*?```promql(.*?)```/s.exec(manual) ?? [];
+    for (const query of [commonQuery, ...spareVoteQueries]) {
+      const results = await server.query(query.replaceAll('$cluster', 'pair'));
+      expect(
+        results.map(({ values }) => values.get(0)),
+        query,
+      ).toEqual([0]);
+    }
+  }));
+
 test('a node that cannot form a membership has no vote to spare', () =>
   withQueryServer(async (server) => {
     const toSeries = (cluster: string, flag: number) =>
@@ -200,12 +228,8 @@ test('a node that cannot form a membership has no vote to spare', () =>
         samples: [[0, value] as const],
       }));
     await server.write([...toSeries('open', 0), ...toSeries('closed', 1)]);
-    const queries = panels
-      .filter(({ title }) => ['Votes to spare', 'Clusters'].includes(title))
-      .flatMap(({ targets }) => targets.map(({ expr }) => expr))
-      .filter((expr) => expr.includes('corosync_votequorum_quorum_votes'));
-    expect(queries).toHaveLength(2);
-    for (const query of queries) {
+    expect(spareVoteQueries).toHaveLength(2);
+    for (const query of spareVoteQueries) {
       const listClusters = async (cluster: string) =>
         (await server.query(query.replaceAll('$cluster', cluster))).map(
           ({ labels }) => labels.cluster ?? cluster,

@@ -8,7 +8,7 @@ import { findUndocumentedValues } from '../support/label-values.ts';
 // Asks a real Prometheus the queries of docs/metrics.md. Each test continues the previous one.
 
 const PAGE = readFileSync('docs/metrics.md', 'utf8');
-const QUERIES = [...PAGE.matchAll(/^\*\*(.*?)\*\*.*\n\n```promql\n(.*)\n```/gm)];
+const QUERIES = [...PAGE.matchAll(/^\*\*(.*?)\*\*.*\n\n```promql\n([^`]*)\n```/gm)];
 
 const NO_QUORUM = 'Which clusters lack quorum now?';
 const SILENT = 'Which nodes cannot report?';

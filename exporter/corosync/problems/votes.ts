@@ -18,6 +18,7 @@ import {
   allowsTwoQuoratePartitions,
   countConfiguredVotes,
   countVotesWithoutNode,
+  getNodeVotes,
   hasVotequorumFlag,
   isQnetdHostedOnNode,
   keepsQuorumWithoutNode,
@@ -87,11 +88,10 @@ export function* findNodesNeededForQuorum(
     const qnetd = isQnetdHostedOnNode(state, node.id)
       ? '. The server of the quorum device runs on that node'
       : '';
-    const missingVotes = votes.nodeExpectedVotes - votes.totalVotes;
     // A node that is needed even with all votes present is a choice of the configuration.
     const canHaveMargin = qnetd
       ? votes.nodeExpectedVotes > votes.quorum
-      : (remaining ?? 0) + missingVotes >= votes.quorum;
+      : votes.nodeExpectedVotes - getNodeVotes(state, node.id) >= votes.quorum;
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
       command: SHOW_VOTES_COMMAND,
