@@ -288,6 +288,7 @@ describe('a node that has booted without Corosync', () => {
       'node3',
       'Corosync on node3 is not responding',
     ]);
+    expect(checks[0]?.cause).toMatch(/failed to start.*systemctl status corosync/);
     expect(checks[0]?.command).toMatch(/^systemctl start /);
   });
 });

@@ -65,7 +65,7 @@ function explainStop({
     `systemctl start corosync   # services can move to this node. ${START_DEPENDENT_UNITS}`;
   if (offlineNode?.hasRebooted)
     return {
-      explanation: `${localNodeName} has booted, and Corosync is not running. It may not be enabled at boot`,
+      explanation: `${localNodeName} has booted, and Corosync is not running. It may have failed to start, or not be enabled at boot: systemctl status corosync shows which`,
       command: start,
     };
   return absence?.kind === 'shutDown'
