@@ -14,6 +14,13 @@ export const CLUSTER_PREFIX = '{{ with $labels.cluster }}{{ . }}: {{ end }}';
 /** The annotation `cause` ends after the last whole sentence within this length. */
 const MAX_CAUSE_LENGTH = 240;
 
+/**
+ * Returns labels of the alert as arguments of a template function. In the vmalert of Debian 12, an
+ * absent label is nil and not empty. That breaks a query, and vmalert then drops the alert.
+ */
+export const formatLabelArguments = (names: readonly string[]): string =>
+  names.map((name) => `(or $labels.${name} "")`).join(' ');
+
 /** Which series of `corosync_health_check_info` explain an alert. */
 export interface CheckInfoSelector {
   readonly matchers: string;
@@ -35,7 +42,7 @@ export function queryCheckInfo(
   otherwise = '',
 ): string {
   const equal = labels.map((name) => `${name}=%q`).join(', ');
-  const values = labels.map((name) => `$labels.${name}`).join(' ');
+  const values = formatLabelArguments(labels);
   const series = `printf "corosync_health_check_info{${matchers}, ${equal}}" ${values}`;
   const choices = [
     ...(preferred ? [`(%[1]s and corosync_health_check_info{${preferred}})`] : []),

@@ -5,6 +5,7 @@ import {
 import {
   type CauseTemplates,
   type CheckInfoSelector,
+  formatLabelArguments,
   queryCheckInfo,
   SHORTEN_CAUSE,
 } from './annotations.ts';
@@ -33,8 +34,7 @@ const ARMED_NODES = `group by (node) (${ARMED_REPORTS} or (last_over_time(${ARME
 /** Rewrites a node's cause for the cluster's alert, in which "this node" would have no meaning. */
 const NAME_REPORTING_NODE = [
   `reReplaceAll "^[^,]+ runs [^,]+, and ${ARMED_PHRASE}[.;] " ""`,
-  'reReplaceAll "This node" $node',
-  'reReplaceAll "on this node" (print "on " $node)',
+  'reReplaceAll "[Tt]his node" $node',
   'reReplaceAll "but they keep running" (print "but those on " $node " keep running")',
 ].join(' | ');
 
@@ -49,7 +49,7 @@ export function createClusterCauseTemplates(
 ): CauseTemplates {
   const listArmedNodes = [
     '{{- $cause := "" }}{{ $watchdog := "" }}{{ $nodes := "" }}',
-    `{{- $armed := query (printf "${ARMED_NODES}" $labels.cluster) }}`,
+    `{{- $armed := query (printf "${ARMED_NODES}" ${formatLabelArguments(['cluster'])}) }}`,
     '{{- range sortByLabel "node" $armed }}{{ $nodes = print $nodes (and $nodes ", ") .Labels.node }}{{ end }}',
   ];
   const countLongList = `{{- if and (gt (len $armed) 1) (gt (len $nodes) ${MAX_NODE_LIST_LENGTH}) }}{{ $nodes = printf "%d nodes" (len $armed) }}{{ end }}`;

@@ -148,7 +148,7 @@ export const quorumRules: readonly Rule[] = [
       `or ${nest(RECOVERING_CLUSTERS)}`,
       overlapWithSuccessors('CorosyncQuorumLost', 'CorosyncNodeMissing'),
     ].join('\n'),
-    labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
+    labels: { ...noQuorumLabels, about: '{{ or $labels.cluster "" }}' },
     annotations: annotateFromCheck(
       {
         alert: 'CorosyncQuorumLost',

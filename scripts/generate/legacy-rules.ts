@@ -1,7 +1,7 @@
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { DOCS_URL } from '../../exporter/util/version.ts';
-import { CLUSTER_PREFIX } from './annotations.ts';
+import { CLUSTER_PREFIX, formatLabelArguments } from './annotations.ts';
 import { dedent, type Rule, selectHeld } from './rule.ts';
 
 // The alerts for exporters whose release differs from that of the rule file.
@@ -14,7 +14,7 @@ const annotateProblem = (metric: string): Rule['annotations'] => ({
   summary: `${CLUSTER_PREFIX}{{ $labels.about }} {{ $labels.problem }}`,
   description: dedent(`
     For the cause and the next step, run "corosync-exporter check" on
-    {{- range query (printf "${selectHeld(`${metric}{cluster=%q, about=%q, problem=%q}`)}" $labels.cluster $labels.about $labels.problem) | sortByLabel "instance" }} {{ .Labels.instance }}
+    {{- range query (printf "${selectHeld(`${metric}{cluster=%q, about=%q, problem=%q}`)}" ${formatLabelArguments(['cluster', 'about', 'problem'])}) | sortByLabel "instance" }} {{ .Labels.instance }}
     {{- end }}`),
   runbook_url: `${DOCS_URL}/problems.md#{{ $labels.problem | toLower | reReplaceAll "[^a-z0-9_ -]" "" | reReplaceAll " " "-" }}`,
 });

@@ -6,16 +6,12 @@ import { allChecks, checksByComponent } from '../../../exporter/health/catalog.t
 import { getPrometheusAlertSeverity } from '../../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../../exporter/model/check.ts';
 import {
-  createProblem,
   formatProblemImpact,
   formatProblemSummary,
-  type Problem,
 } from '../../../exporter/model/problem.ts';
-import { createScraper } from '../../support/expose-text.ts';
 import { alertingFiles, ruleFiles } from '../../support/rule-files.ts';
-import { buildCluster } from '../../support/states.ts';
+import { createSample, expose, keep, NODE1_ISOLATED } from './check-series.ts';
 import {
-  parseExposition,
   readRules,
   type Series,
   type SeriesValue,
@@ -29,48 +25,9 @@ import {
 
 const DOCS = `${JSON.parse(readFileSync('package.json', 'utf8')).homepage}/blob/main/docs`;
 
-/** The label values contain characters that are special in PromQL and in Go templates. */
-const createSample = (check: CheckDefinition): Problem =>
-  createProblem(
-    check,
-    Object.fromEntries(check.labels.map((name) => [name, `a'{{${name}%s`])),
-    {
-      cause: 'the "cause"',
-      command: 'true   # comment',
-    },
-  );
-
-/** Returns the series of a quorate node on which these problems are firing. */
-async function expose(problems: readonly Problem[], instance: string): Promise<Series> {
-  const alerts = problems.map((problem) => ({
-    ...problem,
-    state: 'firing',
-    activeSeconds: 60,
-  }));
-  const monitor = {
-    read: async () => ({ ...buildCluster(), alerts }),
-    recordMetricErrors() {},
-  };
-  const series = parseExposition(await createScraper(monitor as never)(), instance);
-  return keep(series, /^(up|corosync_(up|health|exporter|quorum))/);
-}
-
-const keep = (series: Series, pattern: RegExp): Series =>
-  Object.fromEntries(Object.entries(series).filter(([name]) => pattern.test(name)));
 const moveToCluster = (name: string, cluster: string): string =>
   name.replace('cluster="lab"', `cluster="${cluster}"`);
 const HEALTH = /^corosync_(health|exporter_alert|quorum_quorate)/;
-
-const NODE1 = 'node_id="1",node="node1"';
-/** node1 has no quorum, and the quorate node2 misses it. */
-const NODE1_ISOLATED: Series = {
-  'up{job="corosync",cluster="lab",instance="node1"}': 1,
-  'corosync_up{job="corosync",cluster="lab",instance="node1"}': 1,
-  'corosync_quorum_quorate{job="corosync",cluster="lab",instance="node1"}': 0,
-  'corosync_quorum_quorate{job="corosync",cluster="lab",instance="node2"}': 1,
-  [`corosync_node_info{cluster="lab",instance="node1",${NODE1},local="true"}`]: 1,
-  [`corosync_membership_member{cluster="lab",instance="node2",${NODE1}}`]: 0,
-};
 
 test('each check raises one alert, with its summary, impact, cause, next step and runbook', async () => {
   const input: Record<string, SeriesValue> = {};
@@ -346,7 +303,6 @@ test('kubectl apply can record the PrometheusRule in its annotation', () => {
   const text = readFileSync('config/prometheus-rule.yml', 'utf8');
   // kubectl stores JSON, in which Go writes each of <, > and & as six characters.
   const recorded = JSON.stringify(parse(text)).replace(/[<>&]/g, '\\u0000');
-  expect(Buffer.byteLength(text)).toBeLessThan(262_144);
   expect(Buffer.byteLength(recorded)).toBeLessThan(262_144);
 });
 

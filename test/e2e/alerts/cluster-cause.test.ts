@@ -5,7 +5,11 @@ import { stringify } from 'yaml';
 import { createReading } from '../../../exporter/model/component.ts';
 import { IDLE_LRM, readState, started, status } from '../../collectors/proxmox/pve.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
-import { buildCluster } from '../../support/states.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  buildPacemakerNode,
+} from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import {
   readRules,
@@ -28,6 +32,7 @@ const KEEPS_GUESTS = 'Guests cannot be started, but they keep running';
 const ARMED =
   'reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve.';
 const NODE1_IDLE = 'node1 will not reset itself, because it runs no HA guests.';
+const FENCES_NODE1 = 'A partition with quorum may fence node1.';
 const END_SECONDS = 120;
 
 /** Returns the series of `corosync_health_check_info` of a node. */
@@ -66,6 +71,19 @@ const crashed = reports('Corosync has exited', {
   check: 'CorosyncDown',
   isArmed: true,
 });
+
+/** The node reports what the exporter says about Pacemaker without quorum. */
+function runsPacemaker(node: { readonly maintenance?: boolean }): Node {
+  const { manager } = buildCluster({
+    absent: [2, 3],
+    groups: [{ name: 'crmd', members: { 1: 1 }, pid: 100 }],
+    pacemaker: buildPacemaker([], {
+      fencingEnabled: true,
+      nodes: [buildPacemakerNode(1, node)],
+    }),
+  });
+  return reports(String(manager.quorumLossEffect));
+}
 
 interface Case {
   readonly nodes: readonly Node[];
@@ -121,7 +139,8 @@ test('CorosyncQuorumLost names every node with an armed watchdog, and the node t
     'Corosync has crashed on an armed node': { nodes: [idle, crashed, stopped], cause: `node2 ${ARMED} ${NODE1_IDLE}` },
     'the others do not respond': { nodes: [reports(KEEPS_GUESTS)], cause: 'Guests cannot be started, but those on node1 keep running.' },
     'an idle HA manager': { nodes: [reports(MANAGER)], cause: `${MANAGER.replace('This node', 'node1')}.` },
-    'a node in maintenance': { nodes: [reports('Pacemaker leaves the services on this node alone')], cause: 'Pacemaker leaves the services on node1 alone.' },
+    'Pacemaker': { nodes: [runsPacemaker({})], cause: `Pacemaker applies its no-quorum-policy, which by default stops all services in the partition. ${FENCES_NODE1}` },
+    'a node in maintenance': { nodes: [runsPacemaker({ maintenance: true })], cause: `Pacemaker leaves the services on node1 alone, because it is in maintenance. ${FENCES_NODE1}` },
     'an idle node has no carrier': { nodes: [armed, reports('No carrier', { command: 'ip link' })], cause: `node1 ${ARMED} No carrier.`, nextStep: 'node2:15405: ip link' },
     'a long cause': { nodes: [reports(`${long}. ${long}`), armed], cause: `node2 ${ARMED} ${long}. ${long}.`, short: `node2 ${ARMED} ${long}.` },
     'many nodes': { nodes: Array(9).fill(armed), cause: `node1, node2, node3, node4, node5, node6, node7, node8 and node9 ${ARMED} No votes.`, short: `9 nodes ${ARMED} No votes.` },
