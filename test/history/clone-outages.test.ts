@@ -89,6 +89,18 @@ test.each([
     '',
   ],
   ['is refreshed', '10 stopped 1, 50 unprobed, 52 runs 2, 90 started 1', ''],
+  ['is created after the loss of a node', '10 lost 2, 90 starting, 99 started 1', ''],
+  [
+    'is stopped before a node is lost twice',
+    `${STARTED}, 10 stopped 1, 10 stopped 2, 900 lost 2, 950 lost 2, 990 starting, 999 started 1`,
+    '',
+  ],
+  ['loses a node on which it may have run', '10 stopped 1, 60 lost 2, 65 runs', ''],
+  [
+    'restarts long after another instance has stopped',
+    '10 stopped 2, 11 runs 1, 9000 starting, 9010 started 1',
+    '',
+  ],
   ['stops unseen on its last node', `${STARTED}, 10 stopped 1, 90 runs`, ''],
   [
     'fails on a node with a fast clock',

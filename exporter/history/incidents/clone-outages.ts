@@ -3,6 +3,10 @@ import {
   getDepartedNode,
   isNodeDeparture,
 } from '../../model/event.ts';
+import { groupByKeys } from '../../util/group-by.ts';
+
+/** If a status confirms an outage later than this, an unknown instance can have worked meanwhile. */
+const MAX_CONFIRMATION_DELAY_MS = 300_000;
 
 /** A time in which a clone without promotion had no working instance. */
 export interface CloneOutage {
@@ -17,18 +21,20 @@ export interface CloneOutage {
 export function listCloneOutages(
   timeline: readonly ClusterEvent[],
 ): readonly CloneOutage[] {
-  const resources = timeline.flatMap((event) =>
-    event.kind === 'unavailable' && event.isLate ? event.resource : [],
-  );
-  return [...new Set(resources)].flatMap((resource) =>
-    findOutages(
-      resource,
-      timeline
-        .filter((event) =>
-          'resource' in event ? event.resource === resource : isNodeDeparture(event),
-        )
-        .reverse(),
+  const resources = new Set(
+    timeline.flatMap((event) =>
+      event.kind === 'unavailable' && event.isLate ? event.resource : [],
     ),
+  );
+  const eventsByResource = groupByKeys([...timeline].reverse(), (event) =>
+    'resource' in event
+      ? [event.resource]
+      : isNodeDeparture(event)
+        ? [...resources]
+        : [],
+  );
+  return [...resources].flatMap((resource) =>
+    findOutages(resource, eventsByResource.get(resource) ?? []),
   );
 }
 
@@ -43,7 +49,11 @@ function findOutages(
   for (const [index, event] of events.entries()) {
     if (event.kind === 'unavailable') {
       // If the end of an instance was missed, the outage began at an unknown time.
-      if (cause && ![...lastKindByNode.values()].includes('started'))
+      if (
+        cause &&
+        event.time - cause.time <= MAX_CONFIRMATION_DELAY_MS &&
+        ![...lastKindByNode.values()].includes('started')
+      )
         outages.push({
           resource,
           cause,
@@ -57,8 +67,11 @@ function findOutages(
       : 'resource' in event
         ? event.node
         : '';
+    const previous = lastKindByNode.get(node);
+    // Only a start shows that the clone ran on a node that has left, or even existed then.
+    const isProven = !isNodeDeparture(event) || previous === 'started';
     if (isRecovery(event)) cause = undefined;
-    else if (endsInstance(event, lastKindByNode.get(node))) cause = event;
+    else if (endsInstance(event, previous)) cause = isProven ? event : undefined;
     lastKindByNode.set(node, event.kind);
   }
   return outages;
