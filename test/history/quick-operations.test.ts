@@ -55,6 +55,10 @@ test.each([
     'a start that is stopped again at once',
     'app started a 30, app stopped a, app started b 30, app stopped b',
   ],
+  [
+    'a move that ends in a slow failure',
+    'app started a 500, app stopped a, app failed b 1400',
+  ],
 ])('the operations of %s within one second keep their order', (_, script) => {
   const events = script.split(', ').map((step, index) => {
     const [resource, kind, node, ms = 0] = step.split(' ');

@@ -74,11 +74,15 @@ export function orderOperations(
 
 /** Whether a resource was given up on one node, and taken over by another within a second. */
 const isFailover = (from: Operation, to: Operation): boolean =>
+  Math.abs(to.time - from.time) < TRUNCATION_MS &&
   beginsService(to) &&
   !beginsService(from) &&
   from.node !== to.node &&
-  getBeginning(from) <= to.time &&
-  Math.abs(to.time - from.time) < TRUNCATION_MS;
+  getTruncatedTime(from) <= to.time;
+
+/** Returns the earliest time that Pacemaker can give to an operation that follows this one. */
+const getTruncatedTime = (operation: Operation): number =>
+  operation.time - ((operation.time - getBeginning(operation)) % TRUNCATION_MS);
 
 const beginsService = ({ kind }: Operation): boolean =>
   kind === 'started' || kind === 'promoted';
