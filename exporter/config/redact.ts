@@ -10,12 +10,16 @@ const NAME = /^(?:[\w./\\~@*%{}-]|\P{ASCII}|\$(?!\d)){0,255}$/u;
 /** Matches `node1`, `TLSv1` and `myRootCA`, but not the random letter case of Base64. */
 const WORD =
   /^(?=.{1,30}$)(?:[a-z\d]+|[A-Z]+v?\d*|[A-Z]?[a-z]{2,}(?:[A-Z][a-z]{2,})*(?:CA)?\d*)$/;
+/** Matches the names of Go's cipher suites and curves, and the path of a PEM file. */
+const TLS_NAME =
+  /^(?:(?:TLS_|Curve|X25519)\w{1,45}|(?:[\w.+-]{0,30}\/){0,8}[\w.+-]{1,30}\.(?:pem|crt|key))$/;
 
 /**
  * Returns what an error may repeat of a text: the name or path that it starts with, if any.
  * The rest can be the value of a mistyped line, as in `user:password`.
  */
 export function redactText(text: string): string {
+  if (TLS_NAME.test(text)) return text;
   const [, name = '', separator] = /^([^\s:]*)([\s:])?/.exec(text) ?? [];
   const words = name.match(/[a-z\d]+/gi) ?? [];
   if (!NAME.test(name) || !words.every((word) => WORD.test(word))) return REDACTED;
@@ -38,7 +42,8 @@ export function redactKey(names: readonly string[]): string {
 export function redactPath(directory: string, text: string): string {
   const path = resolve(directory, text);
   if (existsSync(path)) return path;
-  return existsSync(dirname(path))
-    ? resolve(dirname(path), redactText(basename(path)))
-    : resolve(directory, redactText(text));
+  if (existsSync(dirname(path)))
+    return resolve(dirname(path), redactText(basename(path)));
+  const redacted = redactText(text);
+  return redacted === REDACTED ? REDACTED : resolve(directory, redacted);
 }

@@ -4,6 +4,7 @@ import { assert, asyncProperty } from 'fast-check';
 import { expect, test } from 'vitest';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
+import { redactText } from '../../exporter/config/redact.ts';
 import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -52,6 +53,11 @@ test.each([
   ['tls_server_config:\n  cert_fiel: a', ':2: tls_server_config.cert_fiel: unknown'],
   ['TLS-Server-Config:\n  certFile: a', ':2: TLS-Server-Config.certFile: unknown'],
   [withCertFile('/ect/node1/rootCA.pem'), ': /ect/node1/rootCA.pem cannot be read'],
+  [
+    withCertFile('/ect/PVE01a/MyCert+2.pem'),
+    ': /ect/PVE01a/MyCert+2.pem cannot be read',
+  ],
+  [withCertFile('/ect/PVE01a/cert'), 'cert_file: *** cannot be read'],
   [withCertFile('$HOME/größe.pem'), `: ${tempDir}/$HOME/größe.pem cannot be read`],
   [withCertFile('a xYz/b.pem'), `: ${tempDir}/a xYz/b.pem cannot be read`],
   [withCertFile('a.pem\n    me:password'), `: ${tempDir}/a.pem *** cannot be read`],
@@ -62,3 +68,8 @@ test.each([
   expect(message).toContain(part);
   expect(message).not.toContain('password');
 });
+
+test.each(['TLS_RSA_WITH_3DES_EDE_CBC_SHA', 'CurveP224', 'X25519Kyber768Draft00'])(
+  'an error can name the unsupported choice %s',
+  (name) => expect(redactText(name)).toBe(name),
+);
