@@ -6,7 +6,7 @@ import type { DoctorTestResult } from './findings.ts';
 export async function checkRunningCollectors(
   stateDirectory: string,
 ): Promise<readonly DoctorTestResult[]> {
-  // Another test reports a service that does not respond.
+  // With `metrics-only`, there is no control socket.
   const status = await sendControlRequest(stateDirectory, 'status').catch(
     () => undefined,
   );

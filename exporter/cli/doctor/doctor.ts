@@ -58,12 +58,16 @@ export async function runDoctor(
   const user = demo ? DEMO_NOTE : checkUser();
   const directory = await findControlSocketDirectory(config, demo);
   const state = await readClusterOnce(config, demo);
+  const service = directory
+    ? await checkService(config, directory, !demo && isServiceInstalled())
+    : undefined;
   const findings = [
     user,
     ...diagnoseCluster(state),
     ...(state.isConfigFileUnknown ? [await explainUnknownConfigFile()] : []),
-    ...(directory
-      ? [await checkService(config, directory, !demo && isServiceInstalled())]
+    ...(service ? [service] : []),
+    ...(directory && service?.level === 'ok'
+      ? await checkRunningCollectors(directory)
       : []),
     ...(directory
       ? await checkSettingsFile(configFile, directory, demo ? 0 : findServicePid())
@@ -72,7 +76,6 @@ export async function runDoctor(
     // Only the reboot lock and the history depend on the boot ID.
     ...(demo || config['metrics-only'] ? [] : checkServiceBootId(findServicePid())),
     ...(await checkWebConfig(config, directory)),
-    ...(directory ? await checkRunningCollectors(directory) : []),
   ];
   const hasFailed = findings.some(({ level }) => level === 'FAIL');
   const conclusion = hasFailed
