@@ -80,12 +80,13 @@ const REFUSAL_CODES: ReadonlySet<number> = new Set([
   CsError.CS_ERR_NO_MEMORY,
 ]);
 /**
- * Result codes of a connection attempt that are no fault of the library. Corosync lacks the
- * service, or `CorosyncConnectionFailed` reports them.
+ * Result codes of a connection attempt that are no fault of the library. Corosync is busy or
+ * lacks the service, or `CorosyncConnectionFailed` reports them.
  */
 const UNAVAILABLE_CODES: ReadonlySet<number> = new Set([
   ...REFUSAL_CODES,
   CsError.CS_ERR_NOT_EXIST,
+  CsError.CS_ERR_TRY_AGAIN,
 ]);
 
 /**
@@ -250,7 +251,8 @@ export class ReconnectingIpcConnection<
       this.#countCallError(error);
       const isUnavailable =
         !connection && (this.#options.isOptional || UNAVAILABLE_CODES.has(error.code));
-      if (!isUnavailable) this.failures.add(error);
+      if (isUnavailable) this.failures.end();
+      else this.failures.add(error);
       // A last dispatch handles the events that the library still delivers, and counts its
       // result code, as if the poll loop had been the first to notice the failure.
       if (connection && connection === this.#connection && FATAL_CODES.has(error.code))

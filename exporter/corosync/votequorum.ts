@@ -65,9 +65,11 @@ export function countVotesWithoutNode(
 export function countSpareVotes(state: CorosyncState): number | undefined {
   const { votes, members, peerReports, totalVotesAtPeer = Infinity } = state;
   // Where Corosync cannot write, it exits at the next failure of another node.
-  const canAllWrite = Object.values(peerReports).every(
-    ({ isStateDirWritable }) => isStateDirWritable !== false,
-  );
+  const canAllWrite =
+    !state.failingDispatches?.includes('cpg') &&
+    Object.values(peerReports).every(
+      ({ isStateDirWritable }) => isStateDirWritable !== false,
+    );
   return canAllWrite &&
     votes &&
     members?.every((id) => keepsQuorumWithoutNode(state, id))

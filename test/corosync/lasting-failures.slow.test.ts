@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { QuorumStateTracker } from '../../exporter/corosync/quorum-state.ts';
+import { countSpareVotes } from '../../exporter/corosync/votequorum.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -89,6 +90,14 @@ describe('the alert about a failing library', () => {
     },
   );
 
+  test('ends if Corosync then refuses the connection', async () => {
+    fail('cpg_dispatch', CsError.CS_ERR_LIBRARY);
+    await watch(40);
+    corosync.refusals.set('cpg', CsError.CS_ERR_ACCESS);
+    await watch(10);
+    await expectNoAlert(60);
+  });
+
   test('stays during a membership change', async () => {
     fail('quorum_dispatch');
     await watch(40);
@@ -120,6 +129,7 @@ describe('the alert about a failing library', () => {
   test.each([
     ['Corosync 2 has no stats map', 'cmap_stats', CsError.CS_ERR_NOT_SUPPORTED],
     ['the provider is not votequorum', 'votequorum', CsError.CS_ERR_LIBRARY],
+    ['Corosync is too busy for a new client', 'cpg', CsError.CS_ERR_TRY_AGAIN],
     ['Corosync refuses a connection', 'cpg', CsError.CS_ERR_ACCESS],
   ])('does not fire if %s', async (_, service, code) => {
     corosync.refusals.set(service, code);
@@ -247,4 +257,15 @@ test("while cpg_dispatch fails, the peers' reports and the counters of the group
   fail('cpg_dispatch');
   expect(Object.keys((await read(monitor)).peerReports)).toEqual(['1']);
   expect((await scrape())('corosync_cpg_deliveries_total')).toBeUndefined();
+});
+
+test("without the peers' reports, their checks are unknown, and so are the spare votes", async () => {
+  const before = await read(monitor);
+  fail('cpg_dispatch');
+  const states = [before, await read(monitor)];
+  expect(states.map((each) => each.unknownChecks.has('CorosyncCannotWrite'))).toEqual([
+    false,
+    true,
+  ]);
+  expect(states.map(countSpareVotes)).toEqual([2, undefined]);
 });

@@ -26,5 +26,6 @@ export const drbdCheckInputs: CheckInputReaders<CorosyncStateWithDrbd, DerivedIn
     ...createComponentCheckInputs(({ drbd }: CorosyncStateWithDrbd) => drbd),
     localNode: (state) => getLocalAndPeerNodeNames(state).local,
     offlineNodes: (state) => findNodesOutsidePartition(state).map(({ name }) => name),
-    currentReports: ({ up, peerReports }) => (up ? peerReports : undefined),
+    currentReports: ({ up, failingDispatches, peerReports }) =>
+      up && !failingDispatches?.includes('cpg') ? peerReports : undefined,
   };
