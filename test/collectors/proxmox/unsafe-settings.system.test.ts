@@ -79,17 +79,20 @@ test("a node's dead LRM is reported by another exporter while its own cannot rea
 });
 
 test('two links on one interface are reported until one is moved', async () => {
-  // A reload makes the exporter look at the interfaces at once.
-  const moveAddress = (from: string, to: string) =>
-    site.run(
-      1,
-      `ip address del 10.11.0.1/24 dev ${from}`,
-      `ip address add 10.11.0.1/24 dev ${to}`,
-      'corosync-cfgtool -R',
-    );
+  async function moveNetwork(from: string, to: string): Promise<void> {
+    // A peer that remains in the ARP cache of the old interface makes the result unknown.
+    for (const id of [1, 2, 3])
+      await site.run(
+        id,
+        `ip address del 10.11.0.${id}/24 dev ${from}`,
+        `ip address add 10.11.0.${id}/24 dev ${to}`,
+      );
+    // A reload makes the exporter look at the interfaces at once.
+    await site.run(1, `ip neighbor flush dev ${from}`, 'corosync-cfgtool -R');
+  }
   await waitForCheck('CorosyncLinksShareInterface', false);
-  await moveAddress('link1', 'link0');
+  await moveNetwork('link1', 'link0');
   await waitForCheck('CorosyncLinksShareInterface', true);
-  await moveAddress('link0', 'link1');
+  await moveNetwork('link0', 'link1');
   await waitForCheck('CorosyncLinksShareInterface', false);
 });
