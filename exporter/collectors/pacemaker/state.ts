@@ -445,6 +445,8 @@ export interface FailCount {
   readonly hardError?: string | undefined;
   /** The result was `not configured`, after which Pacemaker tries no other node either. */
   readonly isFatal?: true | undefined;
+  /** The last failure is a demotion that found the resource stopped. */
+  readonly wasStoppedBeforeDemotion?: true | undefined;
 }
 
 /**

@@ -76,3 +76,23 @@ test.each([
     length,
   );
 });
+
+test.each([
+  ['one crash of a primary', 2, 'demote', '7', 0],
+  ['a crash of a replica, and one of the primary', 3, 'demote', '7', 1],
+  ['two crashes of a primary', 4, 'demote', '7', 1],
+  ['two crashes of a replica', 2, 'monitor', '7', 1],
+  ['two demotions with an error', 2, 'demote', '1', 1],
+])('only separate failures add up: %s', (_, failCount, task, rc, length) => {
+  const where = { resource: 'db', node: 'node1' };
+  const unused = { migrationThreshold: 0, lastFailureAt: 0, migratedAwayAt: 0 };
+  const state = buildPacemaker([], {
+    failures: listFailCounts([
+      { ...where, ...unused, failCount, operations: [{ task, rc }] },
+    ]),
+    events: [{ ...where, kind: 'failed', time: 1, reason: '' }],
+  });
+  expect([...findRepeatedFailures(state, 2, PacemakerResourceFailing)]).toHaveLength(
+    length,
+  );
+});

@@ -19,6 +19,7 @@ import { isNonZeroDuration } from './values.ts';
 const OCF_SUCCESS = 0;
 const OCF_ERR_UNIMPLEMENTED = 3;
 const OCF_ERR_CONFIGURED = 6;
+const OCF_NOT_RUNNING = 7;
 const OCF_RUNNING_PROMOTED = 8;
 /**
  * The OCF exit code for a degraded resource. This code and all higher ones mean that the
@@ -224,6 +225,10 @@ export function listFailCounts(
         isFatal:
           history.operations.some(({ rc }) => Number(rc) === OCF_ERR_CONFIGURED) ||
           undefined,
+        wasStoppedBeforeDemotion:
+          history.operations.some(
+            ({ task, rc }) => task === 'demote' && Number(rc) === OCF_NOT_RUNNING,
+          ) || undefined,
         lastFailureAt: history.lastFailureAt,
       });
   }

@@ -111,9 +111,16 @@ export function* findRepeatedFailures(
   nowMs: number,
   check: CheckDefinition<'resource' | 'node'>,
 ): Iterable<Problem> {
-  for (const { resource: id, node, count } of state.failures) {
+  for (const {
+    resource: id,
+    node,
+    count,
+    wasStoppedBeforeDemotion,
+  } of state.failures) {
+    // One crash of a primary fails its monitor, and then its demotion.
+    const separateFailures = wasStoppedBeforeDemotion ? count - 1 : count;
     // A single failed start or stop sets the fail count to INFINITY.
-    if (count < 2 || count >= SCORE_INFINITY) continue;
+    if (separateFailures < 2 || count >= SCORE_INFINITY) continue;
     const failure = findLastFailure(state, id, [node]);
     if (!failure || nowMs - failure.time > 1000 * HOUR_SECONDS) continue;
     const resource = findResourceById(state, id);
