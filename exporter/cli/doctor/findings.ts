@@ -146,7 +146,7 @@ function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
     case 'isolated':
       return ['# In a container, use --ipc=host.'];
     case 'full':
-      return ['df -h /dev/shm   # the exporter needs 16 MiB'];
+      return ['df -h /dev/shm   # the exporter needs 19 MiB'];
     case 'stopped':
       return ['systemctl status corosync   # in a container, use --network=host'];
   }
