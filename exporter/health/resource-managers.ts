@@ -37,7 +37,6 @@ export function getCombinedResourceManagerState(
     quorumLossEffect:
       managers.flatMap((each) => each.quorumLossEffect ?? []).join('. ') || undefined,
     quorumWayOut: managers.find((each) => each.quorumWayOut)?.quorumWayOut,
-    startCommand: managers.find((each) => each.startCommand)?.startCommand,
     fencingDisabled: managers.some((manager) => manager.fencingDisabled),
     watchdog: managers.find((manager) => manager.watchdog)?.watchdog,
     watchdogSeconds: managers.find((manager) => manager.watchdogSeconds)

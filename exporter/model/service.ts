@@ -14,8 +14,6 @@ export interface ResourceManagerState {
   readonly quorumLossEffect?: string | undefined;
   /** Without quorum: one sentence on how to regain it without the missing nodes. */
   readonly quorumWayOut?: string | undefined;
-  /** The command that starts the cluster on the local node, if starting Corosync is not enough. */
-  readonly startCommand?: string | undefined;
   /** The resource manager never fences a node. */
   readonly fencingDisabled?: boolean;
   /** One sentence on what the local watchdog does without quorum. */

@@ -29,6 +29,7 @@ ROUTINE_EXIT_CODES = ('0', '7', '8', '9', '190', '191')
 # OCF exit codes: invalid parameter, unimplemented, insufficient privileges, not installed, and not configured.
 HARD_ERROR_EXIT_CODES = ('2', '3', '4', '5', '6')
 NOT_RUNNING_EXIT_CODE = '7'
+MAX_EXIT_REASON_LENGTH = 200
 
 
 def is_promoted_late(root: Element, primitive: Element, node: str, if_unknown: bool) -> bool:
@@ -233,10 +234,18 @@ class CibCopy:
                 continue
             is_probe = operation.get('operation') == 'monitor' and operation.get('interval') == '0'
             if is_probe and exit_code in HARD_ERROR_EXIT_CODES:
-                # The resource cannot run on this node, so a successful probe would find it stopped.
-                self.add_edit(partial(operation.set, 'rc-code', NOT_RUNNING_EXIT_CODE), 'refused', resource, node=node)
+                self.add_refused_probe(operation, resource, node)
             else:
                 self.add_removal(operation, 'failed', resource, node=node)
+
+    def add_refused_probe(self, probe: Element, resource: str, node: str) -> None:
+        """Adds the repair of a probe with a hard error. Its detail is the exit reason on its first node."""
+        # The resource cannot run on this node, so a successful probe would find it stopped.
+        stopped = {'rc-code': NOT_RUNNING_EXIT_CODE, 'op-status': '0'}
+        self.add_edit(partial(probe.attrib.update, stopped), 'refused', resource, node=node)
+        repair = self.repairs_by_cause['refused', resource, '']
+        if repair.nodes == [node]:
+            repair.detail = probe.get('exit-reason', '')[:MAX_EXIT_REASON_LENGTH]
 
     def scan_promotion_scores(self, state: Element, node: str) -> None:
         """Handles the promotable resources that have no positive promotion score on a node.

@@ -5,7 +5,9 @@ import { parseAst } from 'vitest/node';
 import { parse as parseYaml } from 'yaml';
 
 // A next step never stops, demotes, disconnects, fences or removes anything, discards data or
-// lowers votes. These tests read the source, because no fixture reaches every branch.
+// lowers votes. Nor does it reload Corosync, start Pacemaker or end maintenance, which can lose
+// quorum or fence a node after a mistake.
+// These tests read the source, because no fixture reaches every branch.
 
 /** The commands that a message may suggest. `…` is a value that is only known at run time. */
 const ALLOWED_FORMS = [
@@ -22,17 +24,15 @@ const ALLOWED_FORMS = [
   'crm_resource (--(constraints|query-xml|why) --resource …|--resource … --get-parameter \\w+)',
   'stonith_admin --(list-registered|list …|history … --verbose)',
   'pvecm nodes|pvenode task list .*|dlm_tool (ls|status)|ceph osd (tree.*|pool ls detail)',
-  // Start or reload
-  'systemctl (start|enable) .*|(pcs|crm) cluster start.*|corosync-cfgtool -R',
-  'systemctl restart( (pve-cluster|corosync-exporter\\S*))+',
-  'drbdadm resume-sync …|qm resume …|ha-manager crm-command arm-ha',
-  // Refresh, or clear a failure, a ban or a mode
+  // Start
+  'systemctl (start corosync|enable --now …|restart( corosync-exporter\\S*)+)',
+  'drbdadm resume-sync …|qm resume …',
+  // Refresh, or clear a failure, a ban, a standby or a target role
   'crm_resource --(refresh|cleanup|clear)( --(resource|node) …)*',
   'stonith_admin --cleanup --history …|crm_standby --node … --delete',
-  'crm_attribute .*--name (maintenance|maintenance-mode|is-managed) --delete',
   'crm_resource --resource … --meta --delete-parameter target-role',
-  // Set an option that stops no service. The one without a name ends the unmanaged mode.
-  'crm_resource --resource … (--meta )?--set-parameter (…|interleave|pcmk_\\w+) --parameter-value.*',
+  // Set an option that stops no service
+  'crm_resource --resource … (--meta )?--set-parameter (interleave|pcmk_delay_max) --parameter-value.*',
 ].map((form) => new RegExp(`^(timeout \\d+ )?(${form})$`));
 
 /** Matches a call of a program that can change a cluster, also inside a sentence or a comment. */

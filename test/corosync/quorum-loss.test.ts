@@ -63,6 +63,15 @@ test('a loss of quorum is also reported if the votes are unknown', () => {
   expect(explain(state).cause).toContain('The votes are unknown');
 });
 
+test('a node that has never read the configuration does not say that no node is missing', () => {
+  const { cause } = explain({
+    ...buildCluster({ absent: [2, 3] }),
+    configuration: undefined,
+  });
+  expect(cause).toContain('has 1 of 3 votes');
+  expect(cause).not.toMatch(/all configured nodes/i);
+});
+
 test('without knet, the cause says nothing about links', () => {
   const { cause } = explain(buildCluster({ absent: [2, 3], links: undefined }));
   expect(cause).toContain('node1 reaches no other node');
@@ -77,12 +86,12 @@ test('a node in a minority partition names the nodes that it still reaches', () 
   expect(command).toMatch(/^ping /);
 });
 
-test('a node that was shut down is to be started, through Pacemaker if the cluster has it', () => {
+test('a node that was shut down is to be started, but its Pacemaker only by the runbook', () => {
   const state = buildCluster({ nodes: 2, absent: [2], events: [shutDown(2)] });
   expect(explain(state).cause).toContain('shut down cleanly on node2');
   expect(explain(state).command).toMatch(/^ssh node2 systemctl start corosync {3}#/);
   expect(explain({ ...state, groups: pacemakerGroups }).command).toMatch(
-    /^ssh node2 systemctl start pacemaker {3}#.*corosync-qdevice/,
+    /^ssh node2 systemctl start corosync {3}#.*Pacemaker.*"Start Corosync"/,
   );
 });
 

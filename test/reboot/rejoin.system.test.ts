@@ -104,7 +104,7 @@ test('after a reload with new settings for the quorum device, corosync-qdevice m
     node.configure((text) =>
       text.replace('tls: off', '$&\n      connect_timeout: 7000'),
     );
-  expect(await ask()).toMatch(/^1 .*connect_timeout.*corosync-cfgtool -R/s);
+  expect(await ask()).toMatch(/^1 .*connect_timeout.*see CorosyncConfigNotLoaded/s);
   await reload();
   await expect
     .poll(ask)

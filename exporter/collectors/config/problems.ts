@@ -61,7 +61,7 @@ export function* findNodesWithDifferingConfig(
       { node: node.name },
       {
         cause: `it runs with other settings than ${reference.name}`,
-        command: `${diff}   # if the files are equal and the expected votes are not lowered, reload them on all nodes: corosync-cfgtool -R`,
+        command: `${diff}   # then see CorosyncConfigDiffers in the alert reference`,
       },
     );
   }
@@ -146,7 +146,7 @@ export function* findUnappliedConfigChanges(
       yield createProblem(check, labels, {
         ...scope,
         cause: `the file differs from the running configuration in ${formatList(keys)}`,
-        command: chooseReloadStep(state, node, keys),
+        command: chooseInspectionStep(state, node, keys),
         ...afterRejection,
       });
     } else if (pendingChanges.includes(QDEVICE_SETTINGS_CHANGED_MARKER)) {
@@ -183,21 +183,20 @@ export function* findUnappliedCertChanges(
 
 /**
  * Returns the shell command to suggest for a node whose corosync.conf has unapplied changes.
- * A reload affects all nodes, so it is suggested only if all have the same changes.
+ * It only reads: a reload does whatever the file says, on all nodes, and so can lose quorum.
  */
-function chooseReloadStep(
+function chooseInspectionStep(
   state: ChangeInputs,
   node: Node,
   keys: readonly string[],
 ): string {
-  if (keys.some(needsCorosyncRestart)) {
-    const show = wrapCommandInSshIfRemote(
-      node,
-      state.localId,
-      `cat ${COROSYNC_CONF_PATH}`,
-    );
+  const show = wrapCommandInSshIfRemote(
+    node,
+    state.localId,
+    `cat ${COROSYNC_CONF_PATH}`,
+  );
+  if (keys.some(needsCorosyncRestart))
     return `${show}   # a reload cannot apply this. The alert reference has the fix`;
-  }
   // Releases list the keys in different orders.
   const serialize = (names: readonly string[]) => [...names].sort().join();
   const differing = findMemberNodes(state).find(
@@ -205,8 +204,8 @@ function chooseReloadStep(
       serialize(selectUnappliedConfigKeys(state.peerReports[id]?.pendingChanges)) !==
       serialize(keys),
   );
-  if (differing === undefined)
-    return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere. Not while the expected votes are lowered';
-  const diff = formatConfigDiffCommand(node.id === state.localId ? differing : node);
-  return `${diff}   # make the file the same on all nodes. Unless the expected votes are lowered, reload it: corosync-cfgtool -R`;
+  const command = differing
+    ? formatConfigDiffCommand(node.id === state.localId ? differing : node)
+    : show;
+  return `${command}   # then see CorosyncConfigNotLoaded in the alert reference`;
 }

@@ -207,19 +207,20 @@ export function explainObstacleWithNextStep(
  * simulation shows that they change no placement.
  */
 function chooseCommand(causes: readonly ResourceObstacle[], effects: string): string {
-  const descriptions = causes.map(describeSingleObstacle);
+  const descriptions = causes
+    .filter((each) => !isCausedByMaintenance(each))
+    .map(describeSingleObstacle);
   // If one cause has no fix, fixing the others does not help.
   const withoutFix = descriptions.find(({ fix }) => fix === undefined);
   if (withoutFix) return withoutFix.firstStep ?? SHOW_STATUS;
-  const fixes = descriptions.map(({ fix }) => fix).join(' && ');
 
-  // During maintenance, resources can start, stop or change roles without Pacemaker. Unless
-  // it probes them again first, it stops or demotes whatever it does not expect. The
-  // simulation knows no more than Pacemaker, so its effects are not quoted.
+  // During maintenance, resources and nodes can change without Pacemaker. When it ends, Pacemaker
+  // stops, demotes or fences whatever it does not expect. So only the runbook ends it.
   const maintenance = causes.find(isCausedByMaintenance);
   if (maintenance)
-    return `${describeSingleObstacle(maintenance).firstStep}   # only probes. When the work is done and crm_mon shows the true state, run "${fixes}", which ${UNKNOWN_EFFECTS}`;
+    return `${describeSingleObstacle(maintenance).firstStep}   # only probes. When the work is done, see the runbook "End maintenance"`;
 
+  const fixes = descriptions.map(({ fix }) => fix).join(' && ');
   // Nothing shows whether the operator has already removed the cause of a failure.
   const diagnosis = descriptions.find(({ firstStep }) => firstStep)?.firstStep;
   if (diagnosis)
@@ -240,6 +241,9 @@ export function describeSingleObstacle(
   const showConstraints = sh`crm_resource --constraints --resource ${name}`;
   const showFencingHistory = sh`stonith_admin --history ${name} --verbose`;
   const showTicket = sh`crm_ticket --info --ticket ${name}`;
+  const probeResource = name
+    ? sh`crm_resource --refresh --resource ${name}`
+    : 'crm_resource --refresh';
   const showElement = (id: string) =>
     sh`cibadmin --query --xpath ${`//*[@id="${id}"]`}`;
   const readOnly = (text: string, firstStep: string) => ({ text, firstStep });
@@ -249,27 +253,26 @@ export function describeSingleObstacle(
       return {
         text: 'the cluster is in maintenance mode (maintenance-mode=true)',
         firstStep: 'crm_resource --refresh',
-        fix: 'crm_attribute --name maintenance-mode --delete',
       };
     case 'maintenance':
       return {
         text: `${formatListWithIsOrAre(nodes)} in maintenance`,
-        ...endNodeMaintenance(nodes[0]),
+        firstStep: sh`crm_resource --refresh --node ${nodes[0]}`,
       };
     case 'hostMaintenance':
       return {
         text: `${name} is in maintenance, so Pacemaker would fence it, but take up to 15 minutes to start the resource elsewhere`,
-        ...endNodeMaintenance(name),
+        firstStep: sh`crm_resource --refresh --node ${name}`,
       };
     case 'unmanaged':
       return {
         text: name ? `${name} is unmanaged` : 'resources are unmanaged by default',
-        ...manageResource(cause),
+        firstStep: probeResource,
       };
     case 'unmanagedDependent':
       return {
         text: `${detail} cannot stop before ${name}, which is unmanaged`,
-        ...manageResource(cause),
+        firstStep: probeResource,
       };
 
     // Nodes
@@ -469,29 +472,5 @@ function describeFailure(
   return {
     text: `${policy ? `on-fail=${policy} forbids a recovery after ` : ''}${name} ${verb} ${evidence}`,
     firstStep: node === undefined ? SHOW_LOG : wrapCommandInSsh(node, SHOW_LOG),
-  };
-}
-
-type Commands = Omit<ObstacleTextAndCommands, 'text'>;
-
-const endNodeMaintenance = (node: string | undefined): Commands => ({
-  firstStep: sh`crm_resource --refresh --node ${node}`,
-  fix: sh`crm_attribute --node ${node} --name maintenance --delete`,
-});
-
-function manageResource({ name, isResourceMaintenance }: ResourceObstacle): Commands {
-  if (!name) {
-    return {
-      firstStep: 'crm_resource --refresh',
-      fix: 'crm_attribute --type rsc_defaults --name is-managed --delete',
-    };
-  }
-  // Unlike deleting the attribute, setting it also overrides a resource default.
-  const [attribute, value] = isResourceMaintenance
-    ? ['maintenance', 'false']
-    : ['is-managed', 'true'];
-  return {
-    firstStep: sh`crm_resource --refresh --resource ${name}`,
-    fix: sh`crm_resource --resource ${name} --meta --set-parameter ${attribute} --parameter-value ${value}`,
   };
 }

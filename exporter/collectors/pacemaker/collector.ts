@@ -1,4 +1,3 @@
-import { START_DEPENDENT_UNITS } from '../../corosync/problems/commands.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
@@ -37,9 +36,6 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       ? assessServices(cluster.pacemaker.status, cluster).manager
       : { services: [], nodes: [] }),
     quorumLossEffect: describeQuorumLossEffect(cluster),
-    startCommand: cluster.pacemaker.isInstalled
-      ? `systemctl start pacemaker   # services can move to this node. ${START_DEPENDENT_UNITS}`
-      : undefined,
     // With a device, sbd survives a loss of quorum.
     watchdogSeconds: cluster.sbdTimeouts?.isDiskless
       ? cluster.sbdTimeouts.watchdogSeconds

@@ -140,7 +140,7 @@ export function findUncertainFencing(
   const rebootNextStep =
     cause.kind === 'fencingFailed'
       ? command
-      : `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts this device, and all resources if it unfences nodes`;
+      : `${command}   # ${cause.name} needs a pcmk_host_list: see "Permanent refusals" in the manual`;
   return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
 }
 

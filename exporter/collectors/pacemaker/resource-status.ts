@@ -234,10 +234,7 @@ export function addStatusDetailsToObstacle(
   state: PacemakerState,
 ): ResourceObstacle {
   const { kind, name = '', nodes = [] } = cause;
-  const detail =
-    kind === 'failed' || kind === 'refused'
-      ? (findLastFailure(state, name, nodes)?.reason ?? '')
-      : (cause.detail ?? '');
+  const detail = findDetail(cause, state);
   const [subject] = listPrimitivesByOwnOrParentId(state, name);
   if (subject === undefined) return { ...cause, detail };
   const related = [name, detail, subject.group];
@@ -251,8 +248,23 @@ export function addStatusDetailsToObstacle(
     detail,
     waitsFor: isOwn ? undefined : name,
     isRemoteConnection: isRemoteNodeConnection(subject),
-    isResourceMaintenance: subject.unmanagedBy?.detail === 'maintenance',
   };
+}
+
+/** Returns the detail of an obstacle. For a failure, that is its result and the agent's exit reason. */
+function findDetail(
+  { kind, name = '', nodes = [], detail = '' }: ResourceObstacle,
+  state: PacemakerState,
+): string {
+  if (kind !== 'failed' && kind !== 'refused') return detail;
+  const failure = findLastFailure(state, name, nodes);
+  if (failure || kind === 'failed') return failure?.reason ?? '';
+  // crm_mon does not list a probe that returns "not installed" or "invalid parameter" as a
+  // failure. Its result is in the operation history, and the helper passes on its exit reason.
+  const result = state.failures.find(
+    ({ resource, node }) => resource === name && node === nodes[0],
+  )?.hardError;
+  return [result && `probe: ${result}`, detail].filter(Boolean).join('. ');
 }
 
 /** Lists the nodes of a ban with `--lifetime`. It is a rule, so the simulation names none. */

@@ -113,7 +113,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
         cause:
           "pve-cluster has left its Corosync process group, as it does when the node's disk is full",
         command:
-          'df -h /var/lib/pve-cluster   # if it is full, free some space. Then: systemctl restart pve-cluster. Guests keep running',
+          'df -h /var/lib/pve-cluster   # if it is full, free some space. The alert reference has the rest of the fix',
       },
     );
   },

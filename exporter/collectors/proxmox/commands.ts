@@ -6,12 +6,8 @@ export const HA_STATUS_COMMAND = 'ha-manager status';
 /** The shell comment that points to the remedies which stop, reset or remove a guest. */
 export const SEE_GUEST_RUNBOOK = '   # then see the runbook "Proxmox VE guests"';
 
-/**
- * The shell command that re-enables Proxmox VE HA after the operator has suspended it with
- * `disarm-ha`.
- */
-export const ARM_HA_COMMAND =
-  'ha-manager crm-command arm-ha   # only when the work is done. Can start, stop and move guests';
+/** The next step after `disarm-ha`. It only reads, because arming HA also arms the watchdogs. */
+export const DISARMED_HA_COMMAND = `${HA_STATUS_COMMAND}   # when the work is done, see ProxmoxHaDown in the alert reference`;
 
 /**
  * Returns the command that stops an HA guest which cannot migrate, because its node's

@@ -10,7 +10,7 @@ import { formatList, pluralize } from '../../util/text.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
 import { memoizeFinder } from '../component-checks.ts';
 import {
-  ARM_HA_COMMAND,
+  DISARMED_HA_COMMAND,
   formatActiveTasksCommand,
   formatCrmStatusCommand,
   formatLrmStatusCommand,
@@ -166,7 +166,7 @@ function diagnoseInactiveManager({
   disarmed,
   nodes,
 }: ProxmoxState): CauseAndSuggestedCommand {
-  if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
+  if (disarmed) return { cause: 'HA is disarmed', command: DISARMED_HA_COMMAND };
   if (nodes.some(({ name, online }) => name === master && online))
     return {
       cause: `pve-ha-crm on ${master} has not updated its status for more than 30 s`,

@@ -7,7 +7,7 @@ import {
   listAntiAffinityGroups,
 } from './affinity.ts';
 import {
-  ARM_HA_COMMAND,
+  DISARMED_HA_COMMAND,
   formatCrmStatusCommand,
   formatLrmStatusCommand,
   HA_STATUS_COMMAND,
@@ -134,7 +134,7 @@ function findClusterBlocker(
   candidates: readonly ProxmoxNode[],
 ): GuestRecoveryBlocker | undefined {
   const names = survivors.map(({ name }) => name);
-  if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
+  if (disarmed) return { cause: 'HA is disarmed', command: DISARMED_HA_COMMAND };
   if (!isManagerActive && names.includes(master))
     return {
       cause: `the HA manager on ${master} is not active`,

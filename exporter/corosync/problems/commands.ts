@@ -11,6 +11,9 @@ export const formatConfigDiffCommand = ({ name }: Node): string =>
 /** Shows why Corosync has exited. */
 export const SHOW_COROSYNC_LOG = 'journalctl -u corosync -n 30';
 
-/** Part of the comment of a command that starts Corosync. These units stop with it, but do not start with it. */
-export const START_DEPENDENT_UNITS =
-  'Also start the units corosync-qdevice and dlm, if you use them';
+/**
+ * Part of the comment of a command that starts Corosync. These units stop with it, but do not
+ * start with it. dlm and Pacemaker can fence the other nodes if this one has not rejoined.
+ */
+export const SEE_START_RUNBOOK =
+  'For corosync-qdevice, dlm and Pacemaker, then see the runbook "Start Corosync"';

@@ -4,8 +4,8 @@ import { createProblem, type Problem } from '../../model/problem.ts';
 import type { FinderInputs } from '../check-inputs.ts';
 import {
   COROSYNC_CONF_PATH,
+  SEE_START_RUNBOOK,
   SHOW_COROSYNC_LOG,
-  START_DEPENDENT_UNITS,
 } from './commands.ts';
 import {
   describeAbsence,
@@ -43,7 +43,6 @@ function explainStop({
   localId,
   localNodeName,
   events,
-  manager,
   time,
 }: Inputs): { readonly explanation: string; readonly command: string } | undefined {
   if (offlineNode?.lacksConfigFile && offlineNode.wasMember)
@@ -60,9 +59,7 @@ function explainStop({
       explanation: `Corosync was running ${describeMoment(ranAt, time)}, and has exited`,
       command: `${SHOW_COROSYNC_LOG}   # shows why, such as an outdated config_version`,
     };
-  const start =
-    manager.startCommand ??
-    `systemctl start corosync   # services can move to this node. ${START_DEPENDENT_UNITS}`;
+  const start = `systemctl start corosync   # services can move to this node. ${SEE_START_RUNBOOK}`;
   if (offlineNode?.hasRebooted)
     return {
       explanation: `${localNodeName} has booted, and Corosync is not running. It may have failed to start, or not be enabled at boot: systemctl status corosync shows which`,

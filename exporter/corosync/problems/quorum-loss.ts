@@ -7,13 +7,12 @@ import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre, pluralize } from '../../util/text.ts';
 import type { FinderInputs } from '../check-inputs.ts';
 import type { ConfiguredNode } from '../config.ts';
-import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import { hasVotequorumFlag, lacksQdeviceVote } from '../votequorum.ts';
 import {
   formatConfigDiffCommand,
+  SEE_START_RUNBOOK,
   SHOW_COROSYNC_LOG,
-  START_DEPENDENT_UNITS,
 } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { findIsolatingFault } from './own-network.ts';
@@ -26,7 +25,6 @@ type Inputs = FinderInputs<
   | 'members'
   | 'votes'
   | 'links'
-  | 'groups'
   | 'pendingChanges'
   | 'localLinkFaults'
   | 'usuallyOff'
@@ -131,7 +129,8 @@ function describeMissingVoters(
     ...all.map(({ name }) => name),
     ...(lacksQdeviceVote(state) ? ['the vote of the quorum device'] : []),
   ];
-  if (voters.length === 0) return state.members && 'all configured nodes are members';
+  if (voters.length === 0)
+    return state.members && state.configuration && 'all configured nodes are members';
   const missing = `${formatListWithIsOrAre(voters)} missing`;
   return shutDown.length > 0
     ? `${missing}. Corosync was shut down cleanly on ${formatNames(shutDown)}`
@@ -150,7 +149,7 @@ function diagnose(state: Inputs, missing: MissingNodes): Diagnosis {
     diagnoseOwnInterfaces(state, missing) ??
     diagnoseQdevice(state, missing) ??
     diagnoseUnreachableNodes(state, missing) ??
-    diagnoseShutdown(state, missing) ?? { command: 'corosync-quorumtool -s' }
+    diagnoseShutdown(missing) ?? { command: 'corosync-quorumtool -s' }
   );
 }
 
@@ -205,15 +204,12 @@ function diagnoseConnectedNonMember(
 }
 
 /** Suggests starting a node that is off on purpose, if there is one. */
-function diagnoseShutdown(
-  state: Inputs,
-  { offOnPurpose: [first] }: MissingNodes,
-): Diagnosis | undefined {
+function diagnoseShutdown({
+  offOnPurpose: [first],
+}: MissingNodes): Diagnosis | undefined {
   if (first === undefined) return undefined;
-  // Starting Pacemaker also starts Corosync.
-  const unit = hasPacemaker(state) ? 'pacemaker' : 'corosync';
   return {
-    command: `${wrapCommandInSsh(first.name, `systemctl start ${unit}`)}   # services can start or move once quorum returns. ${START_DEPENDENT_UNITS}. If the node is off, power it on`,
+    command: `${wrapCommandInSsh(first.name, 'systemctl start corosync')}   # services can start or move once quorum returns. ${SEE_START_RUNBOOK}. If the node is off, power it on`,
   };
 }
 
@@ -285,9 +281,6 @@ function wouldRegainQuorum(
   if (votes === undefined || configuration?.waitingForAll) return false;
   return votes.totalVotes + addedVotes >= votes.quorum;
 }
-
-const hasPacemaker = ({ groups = [] }: Inputs): boolean =>
-  groups.some(({ name }) => name === PACEMAKER_CONTROLLER_GROUP);
 
 const formatNames = (nodes: readonly Node[]): string =>
   formatList(nodes.map(({ name }) => name));

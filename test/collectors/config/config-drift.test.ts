@@ -131,7 +131,7 @@ test('a restart of corosync-qdevice is not suggested while a node is offline', (
   expect(problem?.command).toMatch(/^corosync-qdevice-tool -s /);
 });
 
-test('a reload is suggested only if all members have the same changes', () => {
+test('the next step shows the file, or compares it with that of a member with other changes', () => {
   const getCommand = (ids: readonly number[], key: string) => {
     const views = Object.fromEntries(
       ids.map((id): [number, NodeReportSharedWithPeers] => [
@@ -144,8 +144,10 @@ test('a reload is suggested only if all members have the same changes', () => {
       'CorosyncConfigNotLoaded',
     )[0]?.command;
   };
-  expect(getCommand([1, 2, 3], 'token')).toMatch(/^corosync-cfgtool -R /);
-  expect(getCommand([1, 2, 3], 'knet_link_priority')).toMatch(/^corosync-cfgtool -R /);
+  expect(getCommand([1, 2, 3], 'token')).toMatch(/^cat .*CorosyncConfigNotLoaded/);
+  expect(getCommand([1, 2, 3], 'knet_link_priority')).toMatch(
+    /^cat .*CorosyncConfigNotLoaded/,
+  );
   expect(getCommand([1, 2], 'token')).toMatch(/^diff .*ssh node3 /);
 });
 

@@ -6,7 +6,6 @@ import {
   type ResourceObstacle,
   SIMULATED_OBSTACLE_KINDS,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
-import { extractFix } from './assess.ts';
 
 const causes = [...SIMULATED_OBSTACLE_KINDS, ...EXPORTER_DETECTED_OBSTACLE_KINDS].map(
   (kind): ResourceObstacle => ({
@@ -54,29 +53,18 @@ test('the advice for a failure quotes the agent, starts with its log, and says t
 });
 
 test.each<[ResourceObstacle, string]>([
-  [{ kind: 'maintenanceMode' }, 'crm_attribute --name maintenance-mode --delete'],
-  [
-    { kind: 'maintenance', nodes: ['node2'] },
-    'crm_attribute --node node2 --name maintenance --delete',
-  ],
-  [
-    { kind: 'hostMaintenance', name: 'node1' },
-    'crm_attribute --node node1 --name maintenance --delete',
-  ],
-  [
-    { kind: 'unmanaged', name: 'web' },
-    'crm_resource --resource web --meta --set-parameter is-managed --parameter-value true',
-  ],
-  [
-    { kind: 'unmanaged' },
-    'crm_attribute --type rsc_defaults --name is-managed --delete',
-  ],
+  [{ kind: 'maintenanceMode' }, ''],
+  [{ kind: 'maintenance', nodes: ['node2'] }, ' --node node2'],
+  [{ kind: 'hostMaintenance', name: 'node1' }, ' --node node1'],
+  [{ kind: 'unmanaged', name: 'web' }, ' --resource web'],
+  [{ kind: 'unmanaged' }, ''],
+  [{ kind: 'ban', name: 'web', others: [{ kind: 'maintenanceMode' }] }, ''],
 ])(
-  'the advice for %o gives both the probe and the command that ends the maintenance',
-  (cause, fix) => {
-    const { command } = explainObstacleWithNextStep(cause);
-    expect(command).toMatch(PROBE);
-    expect(extractFix(command)).toBe(fix);
+  'the advice for %o probes, and leaves the end of the maintenance to the runbook',
+  (cause, scope) => {
+    expect(explainObstacleWithNextStep(cause).command).toBe(
+      `crm_resource --refresh${scope}   # only probes. When the work is done, see the runbook "End maintenance"`,
+    );
   },
 );
 

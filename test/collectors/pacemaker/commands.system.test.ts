@@ -97,44 +97,52 @@ const cases: readonly [
       'Stop test ( node1 ) due to node availability',
     ],
   ],
-  [
-    'the suggested command ends maintenance mode',
-    () => startMaintenance('crm_attribute --name maintenance-mode --update true'),
-    'crm_resource --refresh   # only probes. When the work is done and crm_mon shows the true state, run "crm_attribute --name maintenance-mode --delete", which can stop, move or restart resources',
-    [],
-  ],
-  [
-    'the suggested command ends the maintenance of a node',
-    () =>
-      startMaintenance('crm_attribute --node node2 --name maintenance --update true'),
-    'crm_resource --refresh --node node2   # only probes. When the work is done and crm_mon shows the true state, run "crm_attribute --node node2 --name maintenance --delete", which can stop, move or restart resources',
-    [],
-  ],
-  [
-    'the suggested command makes a service managed again',
-    () =>
-      startMaintenance(
-        'crm_resource --resource web --meta --set-parameter is-managed --parameter-value false',
-      ),
-    'crm_resource --refresh --resource web   # only probes. When the work is done and crm_mon shows the true state, run "crm_resource --resource web --meta --set-parameter is-managed --parameter-value true", which can stop, move or restart resources',
-    [],
-  ],
-  [
-    'the suggested command ends the maintenance of a service',
-    () =>
-      startMaintenance(
-        'crm_resource --resource web --meta --set-parameter maintenance --parameter-value true',
-      ),
-    'crm_resource --refresh --resource web   # only probes. When the work is done and crm_mon shows the true state, run "crm_resource --resource web --meta --set-parameter maintenance --parameter-value false", which can stop, move or restart resources',
-    [],
-  ],
 ];
 
-function startMaintenance(command: string): Scheduler {
+const SET_META = 'crm_resource --resource web --meta --set-parameter';
+
+test.each([
+  ['crm_attribute --name maintenance-mode --update', 'true', 'false', ''],
+  [
+    'crm_attribute --node node2 --name maintenance --update',
+    'true',
+    'false',
+    ' --node node2',
+  ],
+  [`${SET_META} is-managed --parameter-value`, 'false', 'true', ' --resource web'],
+  [`${SET_META} maintenance --parameter-value`, 'true', 'false', ' --resource web'],
+])('after "%s %s", the next step only probes', (set, during, after, scope) => {
   const cluster = new Scheduler({ resources: web });
-  cluster.runCommand(command);
-  return cluster;
-}
+  const listCommands = () =>
+    cluster.assess().services.map(({ status }) => status.command);
+  const command = `crm_resource --refresh${scope}   # only probes. When the work is done, see the runbook "End maintenance"`;
+  cluster.runCommand(`${set} ${during}`);
+  expect(listCommands()).toContain(command);
+  cluster.runCommand(`${set} ${after}`);
+  expect(cluster.listNextActions()).toEqual([]);
+  expect(listCommands()).not.toContain(command);
+});
+
+test.each([
+  ['program', '0'],
+  ['agent', '7'],
+])(
+  'the cause of a missing %s has the result and the exit reason of the probe',
+  (_, opStatus) => {
+    const cluster = new Scheduler({ resources: primitive('vip') });
+    cluster.runCommand(`cibadmin --delete-all --force --xpath //lrm_resource`);
+    cluster.settle(
+      '--op-inject=vip_monitor_0@node1=5',
+      '--op-inject=vip_monitor_0@node2=5',
+    );
+    cluster.runCommand(
+      `sed -i '/rc-code="5"/{s/ exit-reason="[^"]*"//; s/op-status="0"/op-status="${opStatus}" exit-reason="no \\&lt;ip\\&gt;"/}' "$CIB_file"`,
+    );
+    expect(cluster.assess().services[0]?.status.reason).toMatch(
+      /^vip cannot run on node1 and node2 \((probe|monitor): not installed\. no <ip>\)$/i,
+    );
+  },
+);
 
 test.each(cases)('%s', (_, create, command, next) => {
   const cluster = create();

@@ -143,7 +143,7 @@ test('nothing fails over in maintenance mode', async () => {
   const commands = await predict(['vip', 'nginx', 'mail', 'db']);
   expect(commands).toEqual([expect.stringMatching(/^crm_resource --refresh {3}# /)]);
   await fail(['vip', 'nginx', 'mail', 'db']);
-  await repair([...commands, ...commands.map(extractFix)]);
+  await repair([...commands, 'crm_attribute --name maintenance-mode --delete']);
 });
 
 test('disabling the first member of a group makes the second one count as disabled too', async () => {

@@ -28,7 +28,7 @@ import {
   buildResource,
 } from '../../support/states.ts';
 import { runCollectorChecks } from '../run-collector-checks.ts';
-import { assess, extractFix, formatIdentity } from './assess.ts';
+import { assess, formatIdentity } from './assess.ts';
 import { getResource, readRecordedXml } from './situation.ts';
 
 const listPacemakerProblems = (cluster: ClusterState): Problem[] =>
@@ -368,9 +368,7 @@ describe('a group with an unmanaged member', () => {
       ({ check }) => check.id === 'PacemakerNodeShuttingDown',
     );
     expect(problem?.cause).toBe('vip cannot stop before nginx, which is unmanaged');
-    expect(extractFix(problem?.command ?? '')).toMatch(
-      /--resource nginx .* is-managed/,
-    );
+    expect(problem?.command).toMatch(/--refresh --resource nginx .*End maintenance/);
   });
 });
 

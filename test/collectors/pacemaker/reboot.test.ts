@@ -237,9 +237,7 @@ test('a fence device without a host list refuses until it gets one, and hides no
   expect(decide(HARMLESS, { resources })).toMatchObject({
     verdict: 'unknown',
     permanent: true,
-    nextStep: expect.stringContaining(
-      '--resource fence --set-parameter pcmk_host_list',
-    ),
+    nextStep: expect.stringContaining('fence needs a pcmk_host_list'),
   });
   const stops = renderProof('<stops resource="vip"/>');
   expect(decide(stops, { resources }).verdict).toBe('harmful');

@@ -78,7 +78,7 @@ const cases: readonly [
     movesBack,
   ],
   [
-    'crm_resource --resource NAME --meta --delete-parameter is-managed',
+    'crm_resource --resource NAME --meta --set-parameter is-managed --parameter-value true',
     () => moveInMaintenance(unmanage),
     movesBack,
   ],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { expectedStatus, extractFix } from './assess.ts';
+import { expectedStatus } from './assess.ts';
 import { clone, group, primitive, Scheduler } from './scheduler.ts';
 
 const locate = (id: string, node: string, score: string) =>
@@ -106,7 +106,10 @@ test('a hanging shutdown names the unmanaged resource that blocks it', () => {
     .assess()
     .problems.find(({ check }) => check.id === 'PacemakerNodeShuttingDown');
   expect(problem?.cause).toBe('vip cannot stop before nginx, which is unmanaged');
-  cluster.runCommand(extractFix(problem?.command ?? ''));
+  expect(problem?.command).toMatch(/--resource nginx .*End maintenance/);
+  cluster.runCommand(
+    'crm_resource --resource nginx --meta --set-parameter is-managed -v true',
+  );
   expect(cluster.listNextActions()).toEqual([
     'Move vip ( node1 -> node2 )',
     'Move nginx ( node1 -> node2 )',

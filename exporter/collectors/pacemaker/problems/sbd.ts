@@ -33,7 +33,7 @@ export function* findNodesWithoutSbd(
       { ...getNodeMetricLabels(node), group: SBD_GROUP },
       {
         cause: `${name} ${hasStopped ? 'has left' : 'is not in'} the CPG group ${SBD_GROUP}, but still runs Pacemaker`,
-        command: `${wrapCommandInSshIfRemote(node, localId, 'systemctl enable sbd')}   # takes effect when you restart the cluster services there, which moves its resources`,
+        command: `${wrapCommandInSshIfRemote(node, localId, 'systemctl status sbd')}   # the alert reference has the fix`,
       },
     );
   }
