@@ -1,7 +1,7 @@
 import { createCheckDefiners } from '../model/check-finder.ts';
 import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../model/corosync-unreachable.ts';
 import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../model/node.ts';
-import { createProblem } from '../model/problem.ts';
+import { createProblem, type Problem } from '../model/problem.ts';
 import { sh } from '../util/shell.ts';
 import { MINUTE_SECONDS } from '../util/time.ts';
 import type { CheckInputs } from './check-inputs.ts';
@@ -61,10 +61,24 @@ export const CorosyncDown = defineCheckVariants(
 );
 
 /**
- * The alert delay for a Corosync that is unable to form a cluster. With udpu and the default
- * timeouts, it has already been trying for 40 s when it reports that.
+ * The alert delay for a Corosync that is unable to form a cluster. It is short, because
+ * Corosync has already been trying for longer than a membership change takes.
  */
 const NO_CLUSTER_DELAY_SECONDS = 30;
+
+const FIREWALL_ADVICE: Pick<Problem, 'cause' | 'command'> = {
+  cause:
+    'Corosync reports that it is unable to form a cluster (firewall_enabled_or_nic_failure). The members and the quorum that it shows can be outdated',
+  command:
+    "nft list ruleset; iptables-save   # look for a rule that blocks Corosync's UDP ports, by default 5405 to 5412",
+};
+
+const OVERDUE_TOKEN_ADVICE: Pick<Problem, 'cause' | 'command'> = {
+  cause:
+    'Corosync has had no token for over twice the sum of its token and consensus timeouts. The members and the quorum that it shows can be outdated',
+  command:
+    "journalctl -u corosync -n 20   # also look for a firewall rule that blocks Corosync's UDP ports",
+};
 
 /** Fails when Corosync is forming a new membership. It fires only if that does not finish. */
 export const CorosyncSyncStuck = defineCheck({
@@ -72,6 +86,8 @@ export const CorosyncSyncStuck = defineCheck({
   severity: 'critical',
   pendingSeverity: 'warning',
   forSeconds: 90,
+  // With a quorum device, it fails for a few seconds at every departure.
+  ignoresFlapping: true,
   isRecordedInHistory: true,
   labels: ['node'],
   summary: 'A membership change is in progress on {node}',
@@ -84,20 +100,18 @@ export const CorosyncSyncStuck = defineCheck({
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['Corosync', 'is changing its members'],
   needs: ['up', 'syncing', 'localNodeName'],
-  uses: ['votes', 'quorum', 'totem'],
+  uses: ['votes', 'quorum', 'totem', 'isTokenOverdue'],
   *find(state, check) {
     const { up, syncing, votes, quorum, localNodeName: node } = state;
     if (isUnableToFormCluster(state)) {
+      const advice =
+        state.totem?.firewall_enabled_or_nic_failure === 1
+          ? FIREWALL_ADVICE
+          : OVERDUE_TOKEN_ADVICE;
       yield createProblem(
         check,
         { node },
-        {
-          cause:
-            'Corosync reports that it is unable to form a cluster (firewall_enabled_or_nic_failure). The members and the quorum that it shows can be outdated',
-          command:
-            "nft list ruleset; iptables-save   # look for a rule that blocks Corosync's UDP ports, by default 5405 to 5412",
-          forSeconds: NO_CLUSTER_DELAY_SECONDS,
-        },
+        { ...advice, forSeconds: NO_CLUSTER_DELAY_SECONDS },
       );
       return;
     }
@@ -157,7 +171,6 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
     'members',
     'votes',
     'links',
-    'groups',
     'pendingChanges',
     'localLinkFaults',
     'usuallyOff',

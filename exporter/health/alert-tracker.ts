@@ -168,7 +168,7 @@ export class AlertTracker {
         Array.from(failing.values(), (each) => getProblemKey(each.problem)),
       );
       const isHeld = !failingKeys.has(getProblemKey(problem)) && isUnknown(problem);
-      if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
+      if (problem.check.ignoresFlapping && !isFiring(timer)) {
         this.#timers.delete(key);
       } else if (isHeld) {
         this.#timers.set(key, { ...timer, lastActiveAt: now });

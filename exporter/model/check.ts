@@ -39,8 +39,8 @@ export interface CheckDefinition<Label extends string = string> {
   /** How long the check must fail before it fires. Omitted with severity `info`. */
   readonly forSeconds?: number;
   /**
-   * Whether the alert delay starts again as soon as the check passes once, instead of
-   * surviving a short recovery. This is for a check that also fails briefly during other
+   * Whether the delay of a pending alert starts again as soon as the check passes once, instead
+   * of surviving a short recovery. This is for a check that also fails briefly during other
    * faults, whose repetitions must not add up.
    */
   readonly ignoresFlapping?: boolean;

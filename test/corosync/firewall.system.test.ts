@@ -30,7 +30,9 @@ test('behind a closed firewall, Corosync is stuck, and its last quorum reassures
   );
 
   const { value } = await exporter.scrapeUntil(
-    ({ body }) => body.includes('check="CorosyncSyncStuck",state="firing"'),
+    ({ body }) =>
+      body.includes('check="CorosyncSyncStuck",state="firing"') &&
+      body.includes('(firewall_enabled_or_nic_failure)'),
     240_000,
     1_000,
   );

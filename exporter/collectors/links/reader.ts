@@ -1,5 +1,9 @@
 import type { CmapValue } from '../../../src/index.ts';
-import type { ConfiguredNode, RunningCmapSettings } from '../../corosync/config.ts';
+import {
+  type ConfiguredNode,
+  getFailureDetectionSeconds,
+  type RunningCmapSettings,
+} from '../../corosync/config.ts';
 import type {
   CorosyncDetailContext,
   CorosyncDetailReader,
@@ -63,7 +67,10 @@ export function createLinkReader({
         getLocalId(),
       );
       const links = await linkQuality.measure(map, statuses, membership);
-      const totem = await totemReader.read(map);
+      const totem = await totemReader.read(
+        map,
+        getFailureDetectionSeconds({ configuration: config.value }),
+      );
       const networkIsolationCount = isolations.update(
         links,
         membership,

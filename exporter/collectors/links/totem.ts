@@ -8,6 +8,7 @@ import {
   type TotemStats,
 } from '../../model/totem.ts';
 import { NETWORK_FAULT_LOOKBACK_SECONDS } from './quality/recurrence.ts';
+import { TokenWaitTracker } from './token-wait.ts';
 
 const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'mtt_rx_token',
@@ -28,7 +29,11 @@ export interface SchedulingDelay {
 /** The part of a snapshot that describes the totem protocol. */
 export type TotemSnapshot = Pick<
   CorosyncState,
-  'totem' | 'recentTotemErrors' | 'lastSchedulingDelaySeconds' | 'faultyRings'
+  | 'totem'
+  | 'isTokenOverdue'
+  | 'recentTotemErrors'
+  | 'lastSchedulingDelaySeconds'
+  | 'faultyRings'
 >;
 
 /**
@@ -51,14 +56,18 @@ export class TotemStatsReader {
   #lastTokenLossCount: number | undefined;
   /** When each token loss of the last hour was noticed, on the monotonic clock. */
   #tokenLostAt: readonly number[] = [];
+  readonly #tokenWait = new TokenWaitTracker();
   readonly #onDelay: (delay: SchedulingDelay) => void;
 
   constructor(onDelay: (delay: SchedulingDelay) => void) {
     this.#onDelay = onDelay;
   }
 
-  /** Reads the current statistics. */
-  async read(stats: CmapStatsReader): Promise<TotemSnapshot> {
+  /** Reads the current statistics. Without the cluster's timeouts, the token's age is not judged. */
+  async read(
+    stats: CmapStatsReader,
+    failureDetectionSeconds: number | undefined,
+  ): Promise<TotemSnapshot> {
     const delay = await readLastSchedulingDelay(stats, this.#lastDelay);
     if (delay && delay !== this.#lastDelay && !this.#isFirstRead) {
       this.schedulingDelayCount += 1;
@@ -66,13 +75,21 @@ export class TotemStatsReader {
     }
     this.#lastDelay = delay;
     this.#isFirstRead = false;
+    // These values change all the time, so they are not tracked.
+    const [rotationMs, tokenAgeMs] = await stats.getMany([
+      'stats.srp.mtt_rx_token',
+      'stats.srp.time_since_token_last_received',
+    ]);
     const totem = parseTotemStats([
-      // This average changes all the time, so it is not tracked.
-      await stats.get('stats.srp.mtt_rx_token'),
+      rotationMs,
       ...(await stats.getManyTracked(TRACKED_TOTEM_KEYS)),
     ]);
     return {
       totem,
+      isTokenOverdue:
+        tokenAgeMs === undefined || failureDetectionSeconds === undefined
+          ? undefined
+          : this.#tokenWait.update(Number(tokenAgeMs), 1000 * failureDetectionSeconds),
       recentTotemErrors: totem && this.#countRecentErrors(totem),
       lastSchedulingDelaySeconds: this.#lastDelay?.seconds,
     };

@@ -1,0 +1,72 @@
+import { expect, test, vi } from 'vitest';
+import { TokenWaitTracker } from '../../exporter/collectors/links/token-wait.ts';
+import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
+import { corosync, pass, read } from '../support/simulation.ts';
+import { buildCluster } from '../support/states.ts';
+import { findProblems, listCheckIds } from './find-problems.ts';
+
+const WRAP = 2 ** 32 / 1000;
+
+// The token timeout is 60 s, so a membership change takes 132 s. Ages are in seconds.
+test.each([
+  ['an idle cluster', [0, 11, 3], false],
+  ['a crash', [0, 60, 133], false],
+  ['a second crash during the change', [0, 133, 205], false],
+  ['a crash and stats.clear', [0, 86_400, 86_531], false],
+  ['a freeze', [0, 600, 672], false],
+  ['a freeze after an earlier wait', [0, 140, 0, 600], false],
+  ['an uptime beyond 32 bits', [WRAP + 1], false],
+  ['a wait that has ended', [0, 140, 280, 1], false],
+  ['a first read during a long change', [200], false],
+  ['a wait that goes on', [0, 140, 280], true],
+  ['a wait that goes on after stats.clear', [0, 86_400, 86_540], true],
+  ['a wait with an uptime beyond 32 bits', [WRAP, WRAP + 140, WRAP + 280], true],
+  ['a first read of a stuck Corosync', [280], true],
+])('after %s, with the ages %j, the token is overdue: %s', (_, ages, isOverdue) => {
+  const tracker = new TokenWaitTracker();
+  const results = ages.map((age) => tracker.update(Math.round(1000 * age), 132_000));
+  expect(results.at(-1)).toBe(isOverdue);
+});
+
+async function listChecksAtTokenAge(seconds: number): Promise<readonly string[]> {
+  corosync.setStats({ 'stats.srp.time_since_token_last_received': 1000 * seconds });
+  await pass(2);
+  return listCheckIds(await read());
+}
+
+test("a Corosync is stuck while its token's age far exceeds its own timeouts", async () => {
+  expect(await listChecksAtTokenAge(0)).toEqual([]);
+  expect(await listChecksAtTokenAge(7)).toEqual([]);
+  expect(await listChecksAtTokenAge(13)).toEqual([]);
+  expect(await listChecksAtTokenAge(14)).toEqual(['CorosyncSyncStuck']);
+  expect(await listChecksAtTokenAge(0)).toEqual([]);
+});
+
+test('a node without quorum keeps that alert if its token is overdue', async () => {
+  corosync.join([1]);
+  await listChecksAtTokenAge(100);
+  expect(await listChecksAtTokenAge(200)).toEqual(['CorosyncNodeWithoutQuorum']);
+});
+
+/** Whether the alert fires in the end. Each character is a read, 5 s after the last, and `w` is a wait. */
+function fires(reads: string): boolean {
+  const tracker = new AlertTracker();
+  const results = [...reads].map((each) => {
+    vi.advanceTimersByTime(5_000);
+    const problems = findProblems(
+      { ...buildCluster(), syncing: each === 'w' },
+      'CorosyncSyncStuck',
+    );
+    return tracker.update({ problems, isUnknown: () => false })[0]?.state === 'firing';
+  });
+  return results.at(-1) === true;
+}
+
+test('one long wait fires the alert, and separate short ones do not add up', () => {
+  expect(fires('w'.repeat(20))).toBe(true);
+  expect(fires('.........w'.repeat(10))).toBe(false);
+});
+
+test('an alert that has fired resumes after a short recovery', () => {
+  expect(fires(`${'w'.repeat(20)}..w`)).toBe(true);
+});
