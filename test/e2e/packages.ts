@@ -43,6 +43,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-1.1.0-trixie': () => testRollingUpgrade('trixie', '1.1.0'),
   'upgrade-1.2.0-bookworm': () => testRollingUpgrade('bookworm', '1.2.0'),
   'upgrade-1.2.0-trixie': () => testRollingUpgrade('trixie', '1.2.0'),
+  'upgrade-1.2.1-bookworm': () => testRollingUpgrade('bookworm', '1.2.1'),
+  'upgrade-1.2.1-trixie': () => testRollingUpgrade('trixie', '1.2.1'),
   'changing-cluster': testChangingCluster,
   'bug-report': testBugReport,
   runbooks: testRunbooks,

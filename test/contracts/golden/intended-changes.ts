@@ -8,13 +8,7 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [
-  {
-    reason: 'A start follows the stop on another node within the same second',
-    scenario: /^pacemaker\/(failed|blocked)( with short delays)?$/,
-    path: /^state\.changes\[[0-3]\]\.(time|kind|node)$|^history\[available /,
-  },
-];
+const intendedChanges: readonly IntendedChange[] = [];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>

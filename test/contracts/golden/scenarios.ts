@@ -400,5 +400,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('1.0.2'),
   ...createUpgradeScenarios('1.1.0'),
   ...createUpgradeScenarios('1.2.0'),
+  ...createUpgradeScenarios('1.2.1'),
   ...Object.entries(lockScenarios),
 ];

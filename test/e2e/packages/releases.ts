@@ -14,6 +14,7 @@ const COMMITS = {
   '1.0.2': 'faae7ed1',
   '1.1.0': 'e54335a0',
   '1.2.0': '437ea639',
+  '1.2.1': '1a1ac349',
 } as const;
 
 /** A version from which operators upgrade to this one. */

@@ -112,7 +112,8 @@ const RELEASES: Readonly<
     | '1.0.1'
     | '1.0.2'
     | '1.1.0'
-    | '1.2.0',
+    | '1.2.0'
+    | '1.2.1',
     Expectations
   >
 > = {
@@ -174,6 +175,7 @@ const RELEASES: Readonly<
   '1.0.2': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
   '1.1.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
   '1.2.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
+  '1.2.1': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
 };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
