@@ -104,6 +104,9 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
   const negated = names.find((name) => key === `no-${name}`);
   if (negated) throw error(`only a flag can start with no-. Write ${negated}: false`);
   if (fullName) throw error(`indent it below its section, or write ${fullName}`);
+  // The error hides what follows a space in the key, which could be a password.
+  const hyphenated = key.replaceAll(' ', '-');
+  if (isSettingName(hyphenated)) throw error(`unknown setting. Write ${hyphenated}`);
   throw error(`unknown setting. Use one of ${names.join(', ')}, checks`);
 }
 

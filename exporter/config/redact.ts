@@ -9,10 +9,12 @@ const REDACTED = '***';
 const NAME = /^(?:[\w./\\~@*%{}-]|\P{ASCII}|\$(?!\d)){0,255}$/u;
 /** Matches `node1`, `TLSv1` and `myRootCA`, but not the random letter case of Base64. */
 const WORD =
-  /^(?=.{1,30}$)(?:[a-z\d]+|[A-Z]+v?\d*|[A-Z]?[a-z]{2,}(?:[A-Z][a-z]{2,})*(?:CA)?\d*)$/;
-/** Matches the names of Go's cipher suites and curves, and the path of a PEM file. */
+  /^(?=.{1,30}$)(?:[a-z\d]+|[A-Z]+v?\d*|[A-Z]?[a-z]{2,}(?:[A-Z][a-z]{2,})*(?:CA|IP|SSL|TLS|URL)?\d*)$/;
+/** Matches the ID of a health check, which can be longer than a word. */
+const CHECK_ID = /^(?:Corosync|Pacemaker|Proxmox|Drbd|Sbd)(?:[A-Z][a-z]+)+$/;
+/** Matches the names of Go's cipher suites and curves, and the path of a PEM or YAML file. */
 const TLS_NAME =
-  /^(?:(?:TLS_|Curve|X25519)\w{1,45}|(?:[\w.+-]{0,30}\/){0,8}[\w.+-]{1,30}\.(?:pem|crt|key))$/;
+  /^(?:(?:TLS_|Curve|X25519)\w{1,45}|(?:[\w.+-]{0,30}\/){0,8}[\w.+-]{1,30}\.(?:pem|crt|key|ya?ml))$/;
 
 /**
  * Returns what an error may repeat of a text: the name or path that it starts with, if any.
@@ -22,8 +24,17 @@ export function redactText(text: string): string {
   if (TLS_NAME.test(text)) return text;
   const [, name = '', separator] = /^([^\s:]*)([\s:])?/.exec(text) ?? [];
   const words = name.match(/[a-z\d]+/gi) ?? [];
-  if (!NAME.test(name) || !words.every((word) => WORD.test(word))) return REDACTED;
+  const hasOnlyWords = words.every((word) => WORD.test(word) || CHECK_ID.test(word));
+  if (!NAME.test(name) || !hasOnlyWords) return REDACTED;
   return separator ? `${name}${separator}${REDACTED}` : name;
+}
+
+/** Hides the credentials in each `https://user:password@host` or `user:password@host` of a text. */
+export function redactUrls(text: string): string {
+  // The last @ counts, because a password can contain one.
+  return text.replace(/:\S+/g, (rest) =>
+    rest.replace(/^(:\/\/|:).+@/, `$1${REDACTED}@`),
+  );
 }
 
 /** Joins nested YAML keys with dots, up to the first one that an error may not repeat. */

@@ -1,4 +1,4 @@
-import { type ErrorCode, isMap, isNode, isScalar } from 'yaml';
+import { type ErrorCode, isMap, isNode, isScalar, type YAMLError } from 'yaml';
 
 type Explanation = readonly [mistake: string, remedy: string];
 
@@ -24,6 +24,30 @@ const EXPLANATIONS: Readonly<Partial<Record<ErrorCode, Explanation>>> = {
   TAB_AS_INDENT: ['Tabs are not allowed as indentation', 'Write spaces instead'],
 };
 
+/** Common mistakes that share their code with others, so that only the library's message tells them apart. */
+const EXPLANATIONS_BY_MESSAGE: readonly (readonly [RegExp, Explanation])[] = [
+  [
+    /^Missing closing .quote/,
+    ['A quote is not closed', 'Look for it in this line and above'],
+  ],
+  [
+    /^A block sequence may not|^All sequence items must/,
+    ['Wrong indentation', 'Align the items of the list'],
+  ],
+  [
+    /^Missing , .*sequence items/,
+    [
+      'A comma is missing',
+      'Separate the items with commas, or put the value in quotes',
+    ],
+  ],
+  [
+    /^Comments must be separated/,
+    ['A comment directly follows a value', 'Write a space before the #'],
+  ],
+  [/^Implicit map keys need/, ['A key has no value', CHECK_LINES]],
+];
+
 /** More specific remedies, each with a pattern that matches the faulty line. */
 const REMEDIES_BY_LINE: readonly (readonly [RegExp, string])[] = [
   [/^ *\t/, 'Write spaces instead'],
@@ -33,11 +57,17 @@ const REMEDIES_BY_LINE: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Describes a syntax error and its remedy, without repeating any of the faulty line. */
-export function explainSyntaxError(code: ErrorCode, line: string): string {
+export function explainSyntaxError({ code, message }: YAMLError, line: string): string {
+  const [, explanation = explainErrorCode(code, line)] =
+    EXPLANATIONS_BY_MESSAGE.find(([pattern]) => pattern.test(message)) ?? [];
+  return `not valid YAML: ${explanation.join('. ')}`;
+}
+
+function explainErrorCode(code: ErrorCode, line: string): Explanation {
   const [mistake, general] = EXPLANATIONS[code] ?? ['Unexpected text', CHECK_LINES];
   const [, remedy = general] =
     REMEDIES_BY_LINE.find(([pattern]) => pattern.test(line)) ?? [];
-  return `not valid YAML: ${mistake}. ${remedy}`;
+  return [mistake, remedy];
 }
 
 /** Lists the nested keys whose values contain an offset of the text, the outermost first. */

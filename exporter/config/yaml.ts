@@ -109,7 +109,7 @@ function rejectSyntaxErrors(
   const { line } = lines.linePos(error.pos[0]);
   const source = text.split('\n')[line - 1] ?? '';
   const names = findEnclosingKeys(contents, error.pos[0]);
-  throw createError(file, { names, line }, explainSyntaxError(error.code, source));
+  throw createError(file, { names, line }, explainSyntaxError(error, source));
 }
 
 /** The nested keys and the line number of a value. */
