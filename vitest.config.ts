@@ -17,6 +17,7 @@ const withRoot = {
   expect: { poll: { timeout: 400_000 } },
 };
 
+const CAPTURE_LOG = 'test/support/capture-log.ts';
 const LARGE_CLUSTER_TEST = 'test/collectors/pacemaker/large-cluster.system.test.ts';
 
 export default defineConfig({
@@ -31,7 +32,7 @@ export default defineConfig({
           name: 'unit',
           // Evaluating the product's modules again for each file would take longer than the tests.
           isolate: false,
-          setupFiles: ['test/support/reset-worker.ts'],
+          setupFiles: ['test/support/reset-worker.ts', CAPTURE_LOG],
           include: ['test/**/*.test.ts'],
           exclude: [
             ...defaultExclude,
@@ -42,7 +43,12 @@ export default defineConfig({
       },
       {
         // Runs anywhere too, but waits for real timers or simulates days of a cluster.
-        test: { ...withoutRoot, name: 'slow', include: ['test/**/*.slow.test.ts'] },
+        test: {
+          ...withoutRoot,
+          name: 'slow',
+          setupFiles: [CAPTURE_LOG],
+          include: ['test/**/*.slow.test.ts'],
+        },
       },
       {
         // Root on Debian: real clusters, promtool, Chromium. They mostly wait, so two

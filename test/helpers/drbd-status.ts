@@ -16,6 +16,7 @@ import {
   procDrbdFile,
   readClusterState,
 } from '../collectors/drbd/states.ts';
+import { captureLog } from '../support/capture-log.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
 
@@ -63,7 +64,8 @@ export function startDrbdHelper(): void {
     stateFile,
     procDrbdFile,
   ];
-  service = spawn('python3', args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
+  service = spawn('python3', args, { env, stdio: ['ignore', 'inherit', 'pipe'] });
+  service.stderr?.on('data', captureLog);
 }
 
 /** Stops drbd-status, if it is running. Resolves when it has exited. */
