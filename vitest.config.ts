@@ -1,4 +1,5 @@
 import { defaultExclude, defineConfig } from 'vitest/config';
+import { LongFilesFirstSequencer } from './test/support/sequencer.ts';
 
 const withoutRoot = {
   // On a busy machine, the first test of a file also waits for its imports.
@@ -24,6 +25,7 @@ export default defineConfig({
   test: {
     // In a project, this setting would override --maxWorkers.
     maxWorkers: 3,
+    sequence: { sequencer: LongFilesFirstSequencer },
     projects: [
       {
         // Runs anywhere, in about half a minute.

@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, type TestContext, test } from 'vitest';
 import { readEvents, waitUntilRingIsStored } from '../history/lab-history.ts';
 import {
   EXPORTER_PATH,
@@ -16,12 +16,13 @@ import {
 
 const ALL = [1, 2, 3];
 
-let lab: Lab;
-afterEach(() => lab?.down());
-
-async function start(nodes: number): Promise<Exporter[]> {
-  lab = await Lab.up({ nodes, links: 2 });
-  return Exporter.startOnAllNodes(lab, createOptionsWithLibraryFaults);
+async function start(
+  nodes: number,
+  { onTestFinished }: TestContext,
+): Promise<[Lab, Exporter[]]> {
+  const lab = await Lab.up({ nodes, links: 2 });
+  onTestFinished(() => lab.down());
+  return [lab, await Exporter.startOnAllNodes(lab, createOptionsWithLibraryFaults)];
 }
 
 const waitFor = (exporter: Exporter, condition: (scrape: Scrape) => boolean) =>
@@ -33,15 +34,15 @@ const fires =
   ({ body }: Scrape) =>
     new RegExp(`^corosync_health_check\\{.*"${check}".*"firing"`, 'm').test(body);
 const hasCollectorFailed = fires('CorosyncExporterCollectorFailed');
-const run = (nodeid: number, command: string) =>
+const run = (lab: Lab, nodeid: number, command: string) =>
   lab.exec(nodeid, 'env', [
     `STATE_DIRECTORY=${lab.node(nodeid).stateDir}`,
     EXPORTER_PATH,
     command,
   ]);
 
-test('each library that keeps failing is named by the alert, the log, check and doctor, until it works again', async () => {
-  const exporters = await start(3);
+test('each library that keeps failing is named by the alert, the log, check and doctor, until it works again', async (context) => {
+  const [lab, exporters] = await start(3, context);
   const calls = [
     ['quorum_dispatch', 'cmap_get'],
     ['cpg_dispatch', 'votequorum_getinfo'],
@@ -63,7 +64,7 @@ test('each library that keeps failing is named by the alert, the log, check and 
     ['check', 2],
     ['doctor', 1],
   ] as const)
-    expect(await run(3, command)).toMatchObject({
+    expect(await run(lab, 3, command)).toMatchObject({
       code,
       stdout: expect.stringContaining('cmap_dispatch'),
     });
@@ -79,8 +80,8 @@ test('each library that keeps failing is named by the alert, the log, check and 
     await waitFor(exporter, (scrape) => !hasCollectorFailed(scrape));
 });
 
-test('an isolated node reports its loss of quorum while quorum_dispatch fails, and counts it once', async () => {
-  const exporters = await start(3);
+test.concurrent('an isolated node reports its loss of quorum while quorum_dispatch fails, and counts it once', async (context) => {
+  const [lab, exporters] = await start(3, context);
   const isolated = exporters[2];
   await waitUntilRingIsStored(lab, ALL, ALL);
   const repair = failCall(lab, 3, 'quorum_dispatch');
@@ -97,7 +98,7 @@ test('an isolated node reports its loss of quorum while quorum_dispatch fails, a
   expect(after.value('corosync_quorum_losses_total')).toBe(1);
   expect(after.value('corosync_library_connects_total{library="quorum"}')).toBe(1);
   for (const exporter of exporters)
-    await expect
+    await context.expect
       .poll(
         async () =>
           (await readEvents(exporter)).filter(({ kind }) =>
@@ -110,8 +111,9 @@ test('an isolated node reports its loss of quorum while quorum_dispatch fails, a
       ]);
 });
 
-test('the exporter outlives a Corosync that dies during cpg_iteration_next, and still stops at SIGTERM', async () => {
-  const [exporter] = await start(1);
+// Concurrent, because it idles for a minute until the exporter lists the groups again.
+test.concurrent('the exporter outlives a Corosync that dies during cpg_iteration_next, and still stops at SIGTERM', async (context) => {
+  const [lab, [exporter]] = await start(1, context);
   await killCorosyncDuringCall(lab, 1, 'cpg_iteration_next');
   await lab.node(1).start();
   await waitFor(
@@ -124,8 +126,8 @@ test('the exporter outlives a Corosync that dies during cpg_iteration_next, and 
   expect(await exporter.stop('SIGTERM')).toBe(0);
 });
 
-test('a Corosync that dies during the probe is stopped, and not frozen', async () => {
-  const [exporter] = await start(1);
+test('a Corosync that dies during the probe is stopped, and not frozen', async (context) => {
+  const [lab, [exporter]] = await start(1, context);
   await killCorosyncDuringCall(lab, 1, 'votequorum_getinfo');
   await waitFor(exporter, has('corosync_up', 0));
   await lab.node(1).start();
