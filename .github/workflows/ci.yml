@@ -10,6 +10,25 @@ permissions:
   contents: read
 
 jobs:
+  # Reports most mistakes long before the tests on real clusters have finished.
+  quick:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    strategy:
+      fail-fast: false
+      matrix:
+        node-version: [20, 24, 26]
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${{ matrix.node-version }}
+      - run: npm ci
+      - run: npm run check
+      - run: npm test
+
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -77,7 +96,7 @@ jobs:
 
   release:
     if: github.ref_type == 'tag'
-    needs: [test, demo, image, packages]
+    needs: [quick, test, demo, image, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
