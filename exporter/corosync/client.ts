@@ -81,6 +81,17 @@ export interface ConfigFileKeys {
   readonly changedAt: number;
 }
 
+/** The changes outside corosync.conf that would take effect when a node restarts. */
+export interface ChangedFiles {
+  /**
+   * Contains `certificates` if the quorum device's certificates have changed since it started,
+   * and `drbd` if the DRBD kernel module would be missing after a reboot.
+   */
+  readonly markers: readonly string[];
+  /** A wrong clock hides whether the certificates have changed. */
+  readonly areCertificatesUnknown: boolean;
+}
+
 /** The local end of a UDP socket. */
 export interface UdpSocket {
   /** The IP address, in its shortest form. */
@@ -110,12 +121,8 @@ export interface CorosyncFileAccess {
   listDlmLockspaces(): readonly string[];
   /** Lists the bound UDP sockets. Resolves to undefined if they are unknown. */
   listUdpSockets(): Promise<readonly UdpSocket[] | undefined>;
-  /**
-   * Lists the pending file changes on this node. The list contains `certificates` if the
-   * quorum device's certificates have changed since it started, and `drbd` if the DRBD kernel
-   * module would be missing after a reboot.
-   */
-  findChangedFiles(): Promise<readonly string[]>;
+  /** Finds the pending file changes on this node. */
+  findChangedFiles(): Promise<ChangedFiles>;
   /** Reads when a file last changed, in milliseconds since the epoch. NaN if that is unknown. */
   readChangeTime(path: string): Promise<number>;
 }

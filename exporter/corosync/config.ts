@@ -32,6 +32,8 @@ export interface CorosyncConfigState {
    * has not read.
    */
   readonly areQdeviceSettingsUnknown?: boolean | undefined;
+  /** A wrong clock hides whether corosync-qdevice has read its current certificates. */
+  readonly areQdeviceCertificatesUnknown?: boolean | undefined;
   /** The links whose address in corosync.conf is not the one that the local Corosync uses. */
   readonly changedAddresses?: readonly ChangedAddress[] | undefined;
 }

@@ -48,6 +48,8 @@ export const changedFilesBlocker: ExporterRebootBlocker = {
     const notChecked = [
       isConfigFileUnknown && 'unapplied changes in corosync.conf',
       keyFile && keyFile.hasChanged === undefined && "changes of Corosync's key file",
+      state.areQdeviceCertificatesUnknown &&
+        "changes of the quorum device's certificates",
       areQdeviceSettingsUnknown &&
         'whether corosync-qdevice has read its current settings',
     ].filter((topic) => typeof topic === 'string');

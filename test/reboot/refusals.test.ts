@@ -330,6 +330,13 @@ test.each<[Situation, string]>([
     },
     'corosync-qdevice',
   ],
+  [
+    {
+      corosyncTest: { outcome: 'accepted' },
+      cluster: { areQdeviceCertificatesUnknown: true },
+    },
+    'certificates',
+  ],
 ])('the approval for %j lists "%s" as not checked', (situation, topic) => {
   const { cluster, node, ...circumstances } = situation;
   const { yes, notChecked = [] } = decideReboot(

@@ -1,32 +1,33 @@
 import { stat } from 'node:fs/promises';
+import type { ChangedFiles } from '../../corosync/client.ts';
 import {
   DRBD_MODULE_MISSING_MARKER,
   QDEVICE_CERTS_CHANGED_MARKER,
 } from '../../model/pending-changes.ts';
+import { hasChangedSinceRead } from './change-order.ts';
 import { isDrbdMissingAfterReboot } from './drbd-module.ts';
 import { QDEVICE_RUN_DIRECTORY } from './qdevice-settings.ts';
 
-/**
- * Lists the changes outside corosync.conf that would take effect when this node restarts:
- * `certificates` if the quorum device has new certificates, and `drbd` if the next kernel
- * lacks the DRBD module.
- */
-export async function findPendingQdeviceAndDrbdChanges(): Promise<readonly string[]> {
+/** Finds the changes outside corosync.conf that would take effect when this node restarts. */
+export async function findPendingQdeviceAndDrbdChanges(): Promise<ChangedFiles> {
   // Only root may open these directories, but any user can read their modification time.
   const certificatesChangedAt = await readModificationTime(
     '/etc/corosync/qdevice/net/nssdb',
   );
   const qdeviceStartedAt = await readModificationTime(QDEVICE_RUN_DIRECTORY);
-  return [
-    ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTS_CHANGED_MARKER] : []),
-    ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE_MISSING_MARKER] : []),
-  ];
+  const usesCertificates = !Number.isNaN(certificatesChangedAt - qdeviceStartedAt);
+  const haveChanged =
+    usesCertificates && hasChangedSinceRead(certificatesChangedAt, qdeviceStartedAt);
+  return {
+    markers: [
+      ...(haveChanged ? [QDEVICE_CERTS_CHANGED_MARKER] : []),
+      ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE_MISSING_MARKER] : []),
+    ],
+    areCertificatesUnknown: haveChanged === undefined,
+  };
 }
 
-/**
- * Reads a file's modification time, in milliseconds since the epoch. Resolves to NaN for a
- * missing file, so that every comparison is false.
- */
+/** Reads a file's modification time, in milliseconds since the epoch. NaN if it is missing. */
 const readModificationTime = (path: string): Promise<number> =>
   stat(path).then(
     ({ mtimeMs }) => mtimeMs,

@@ -1,6 +1,7 @@
 import { COROSYNC_PID_FILE, type CorosyncFileAccess } from '../../corosync/client.ts';
 import type { KeyFileStatus } from '../../corosync/config.ts';
 import type { CmapSettings } from '../../corosync/nodelist.ts';
+import { hasChangedSinceRead } from './change-order.ts';
 
 const DEFAULT_KEY_FILE = '/etc/corosync/authkey';
 
@@ -21,8 +22,5 @@ export async function readKeyFileStatus(
   const path = settings.get('totem.keyfile') ?? DEFAULT_KEY_FILE;
   const changedAt = await files.readChangeTime(path);
   const readAt = Math.max(await files.readChangeTime(COROSYNC_PID_FILE), reloadedAt);
-  return {
-    path,
-    hasChanged: Number.isNaN(changedAt - readAt) ? undefined : changedAt > readAt,
-  };
+  return { path, hasChanged: hasChangedSinceRead(changedAt, readAt) };
 }

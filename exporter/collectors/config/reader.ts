@@ -47,6 +47,7 @@ export function createConfigDriftReader({
       // Corosync before 3.1.0 neither reports the result of a reload, nor reads the key again.
       const keyReloadedAt =
         config.value?.reloadFailed === false ? config.reloadedAt : undefined;
+      const changedFiles = await files.findChangedFiles();
       return {
         pendingChanges: [
           ...findUnappliedConfigKeys(text, running, {
@@ -57,12 +58,13 @@ export function createConfigDriftReader({
           ...(qdevice.isOutdated(qdeviceStartedAt)
             ? [QDEVICE_SETTINGS_CHANGED_MARKER]
             : []),
-          ...(await files.findChangedFiles()),
+          ...changedFiles.markers,
         ],
         changedAddresses:
           text === undefined ? undefined : findChangedAddresses(text, running),
         isConfigFileUnknown: file === UNKNOWN_FILE,
         keyFile: await readKeyFileStatus(files, running.settings, keyReloadedAt),
+        areQdeviceCertificatesUnknown: changedFiles.areCertificatesUnknown,
         areQdeviceSettingsUnknown:
           config.value?.qdevice &&
           !running.startupSettings &&
