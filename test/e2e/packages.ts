@@ -6,6 +6,7 @@ import { testAnsibleRole } from './packages/ansible-role.ts';
 import { testBugReport } from './packages/bug-report.ts';
 import { testChangingCluster } from './packages/changing-cluster.ts';
 import { testDeb } from './packages/deb.ts';
+import { testHelperRestarts } from './packages/helper-restarts.ts';
 import { testImage } from './packages/image.ts';
 import { testMixedVersions } from './packages/mixed-versions.ts';
 import { testNpmPackage } from './packages/npm.ts';
@@ -50,6 +51,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   runbooks: testRunbooks,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
+  'helpers-bookworm': () => testHelperRestarts('bookworm'),
+  'helpers-trixie': () => testHelperRestarts('trixie'),
   image: testImage,
 };
 
