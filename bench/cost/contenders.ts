@@ -74,7 +74,8 @@ export async function startHaClusterExporter(
   return scrapeContinuously(lab, processes, port, intervalMs);
 }
 
-async function scrapeContinuously(
+/** Starts to scrape running exporters. `processes` is in the order of the nodes. */
+export async function scrapeContinuously(
   lab: Lab,
   processes: readonly ChildProcess[],
   port: number,
@@ -104,7 +105,11 @@ async function scrapeContinuously(
 }
 
 /** Waits until the exporter on every node serves a sample. Throws on timeout. */
-async function waitForSample(lab: Lab, port: number, sample: string): Promise<void> {
+export async function waitForSample(
+  lab: Lab,
+  port: number,
+  sample: string,
+): Promise<void> {
   const args = ['-s', '--max-time', '10', `localhost:${port}/metrics`];
   for (const { nodeid, name } of lab.nodes) {
     const isServed = async (): Promise<boolean> =>
