@@ -15,6 +15,7 @@ import { readRecordsOfEndedBoot, readRecordsOfReturnedNode } from './own-records
 import {
   createRingHasMemberPredicate,
   followsCorosyncRestart,
+  getRecordEnd,
   type ReconstructedRing,
   ringsShareABootId,
 } from './rings.ts';
@@ -166,7 +167,7 @@ const wasStoppedIn = (
   { ring, record }: RingWithNodeRecord,
 ): boolean =>
   record.corosyncStopped === true &&
-  (ring === lastRing || lastRing.startedAt <= ring.startedAt + record.durationMs);
+  (ring === lastRing || lastRing.startedAt <= getRecordEnd(ring, record));
 
 function findGaps(
   nodeId: number,
@@ -380,8 +381,7 @@ function classifyRestart(
   // If only Corosync had failed, the exporter has seen the machine shut down afterwards.
   const wasShutDownLater =
     before.record.exitedForShutdown &&
-    before.ring.startedAt + before.record.durationMs >
-      (witnessRing?.startedAt ?? Infinity);
+    getRecordEnd(before.ring, before.record) > (witnessRing?.startedAt ?? Infinity);
   const failureKind = wasShutDownLater ? 'leftUnexpectedly' : 'crashed';
   const { outsideMs, leftAt, ...evidence } =
     hasRebooted && !wasShutDown

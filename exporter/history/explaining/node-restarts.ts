@@ -1,5 +1,9 @@
 import type { MembershipRecord } from '../membership-record.ts';
-import { createRingHasMemberPredicate, type ReconstructedRing } from './rings.ts';
+import {
+  createRingHasMemberPredicate,
+  getRecordEnd,
+  type ReconstructedRing,
+} from './rings.ts';
 
 /** A Corosync ring, with one node's record of it. */
 export interface RingWithNodeRecord {
@@ -56,7 +60,7 @@ function findFirstRingAfterTotalOutage(
   between: readonly ReconstructedRing[],
   after: RingWithNodeRecord,
 ): ReconstructedRing | undefined {
-  const { nodeId, position, durationMs, exitedForShutdown } = before.record;
+  const { nodeId, position, exitedForShutdown } = before.record;
   // Position 0 is a heartbeat that was converted from format 1, and precedes all real rings.
   if (position === 0) return undefined;
   const witnessBootIds = new Set(before.ring.bootIds);
@@ -72,7 +76,7 @@ function findFirstRingAfterTotalOutage(
     }
     // A node whose exporter had stopped earlier may have outlived the others. If it is seen
     // to leave later, that is the better estimate.
-    const silenceMs = lastRing.lastSeenAt - (before.ring.startedAt + durationMs);
+    const silenceMs = lastRing.lastSeenAt - getRecordEnd(before.ring, before.record);
     const hadExporterStopped =
       exitedForShutdown === false || silenceMs > MAX_HEARTBEAT_AGE_MS;
     const isSeenLeavingLater = [...between, after.ring].some(
