@@ -68,6 +68,8 @@ class ClusteredCorosync extends SimulatedCorosync {
   readonly rings: bigint[] = [];
   /** With `two_node: 1`, each of two nodes has quorum alone. */
   twoNodes = false;
+  /** It cannot form a ring, not even one of its own. */
+  isStuck = false;
   /** The shutdown announcements that it has received since it started. */
   shutdownCount = 0;
   /** Undelivered events for exporters that left the CPG group while their nodes were members. */
@@ -76,6 +78,7 @@ class ClusteredCorosync extends SimulatedCorosync {
   multicast: (message: string) => void = () => {};
 
   enter(members: readonly number[], ring: bigint): void {
+    if (this.isStuck) return;
     this.rings.push(ring);
     this.announceMembers(members);
     this.announceQuorum();
@@ -534,6 +537,13 @@ export class SimulatedCluster {
     await this.poll(2);
   }
 
+  /** Cuts a Corosync off as a local firewall does. It stays in its last ring until it restarts. */
+  async blockCorosync(id: number): Promise<void> {
+    const { corosync } = this.machine(id);
+    if (corosync) corosync.isStuck = true;
+    await this.partition([], [id]);
+  }
+
   async restartCorosync(id: number, partitionId = 0): Promise<void> {
     const machine = this.machine(id);
     machine.partitionId = partitionId;
@@ -542,6 +552,7 @@ export class SimulatedCluster {
       Object.assign(machine.corosync, {
         condition: 'running',
         hasExitedCleanly: false,
+        isStuck: false,
       });
     // Corosync starts in a ring of its own.
     this.#ring += 4n;

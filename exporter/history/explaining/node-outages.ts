@@ -1,5 +1,6 @@
 import type { AbsenceEvidence, NodeDepartureKind } from '../../model/absence.ts';
 import type { ShutdownAnnouncer } from '../../model/event.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
 import type { StallPercentByResource } from '../recording/psi.ts';
 import type { FractionalRingSequence } from '../ring-position.ts';
 import {
@@ -169,6 +170,19 @@ const wasStoppedIn = (
   record.corosyncStopped === true &&
   (ring === lastRing || lastRing.startedAt <= getRecordEnd(ring, record));
 
+/**
+ * Whether Corosync was stopped cleanly only after the other nodes had lost it without an
+ * announcement. A Corosync that cannot form a membership stays in its last ring until then.
+ */
+const wasStoppedAfterFailure = (
+  { ring, record }: RingWithNodeRecord,
+  { witnessRing, signals }: DepartureEvidence,
+): boolean =>
+  record.corosyncStopped === true &&
+  witnessRing !== undefined &&
+  signals.length === 0 &&
+  getRecordEnd(ring, record) > witnessRing.startedAt + CLOCK_SKEW_TOLERANCE_MS;
+
 function findGaps(
   nodeId: number,
   rings: readonly ReconstructedRing[],
@@ -213,11 +227,12 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     (isBootUnrecorded ? undefined : earlier.at(-1)?.record.bootId);
   const isBackInSameBoot =
     rejoinRing !== undefined && later.some(({ record }) => record.bootId === bootId);
-  const { witnessRing, signals, resources, approvedUntil } = collectEvidence(
+  const witnessed = collectEvidence(
     nodeId,
     lastRing,
     rings.slice(0, rejoinRing?.index),
   );
+  const { witnessRing, signals, resources, approvedUntil } = witnessed;
   const departureRing = findDepartureRing(nodeId, gap, rings);
   const outage = {
     nodeId,
@@ -232,7 +247,9 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     evidence: { approvedUntil },
   };
   const last = earlier.at(-1);
-  if (last && wasStoppedIn(lastRing, last)) return { ...outage, kind: 'shutDown' };
+  const wasStuck = last && wasStoppedAfterFailure(last, witnessed);
+  if (last && wasStoppedIn(lastRing, last) && !wasStuck)
+    return { ...outage, kind: 'shutDown' };
   // If the node did not reboot, the exit of its exporter does not prove a shutdown.
   if (isBackInSameBoot ? signals.includes('corosync') : signals.length > 0)
     return { ...outage, kind: 'shutDown' };
@@ -254,12 +271,14 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     .every((ring) => ring.quorate || ring.members.includes(nodeId));
   if (!othersKeptQuorum && rejoinRing.startedAt - outage.detectedAt < REJOIN_GRACE_MS)
     return undefined;
-  const ownRecord = readRecordsOfReturnedNode(
-    earlier.filter(({ record }) => record.bootId === bootId),
-    later,
-    outage.startedAt,
-    rejoinRing,
-  );
+  const ownRecord = wasStuck
+    ? 'missing'
+    : readRecordsOfReturnedNode(
+        earlier.filter(({ record }) => record.bootId === bootId),
+        later,
+        outage.startedAt,
+        rejoinRing,
+      );
   return { ...failure, kind: 'isolated', evidence: { approvedUntil, ownRecord } };
 }
 
@@ -368,21 +387,19 @@ function classifyRestart(
   const { nodeId, bootId, pressure } = before.record;
   const hasRebooted = after.record.bootId !== bootId;
   const earlierRings = rings.slice(0, firstRingAfter.index);
-  const { witnessRing, signals, resources, approvedUntil } = collectEvidence(
-    nodeId,
-    before.ring,
-    earlierRings,
-  );
+  const witnessed = collectEvidence(nodeId, before.ring, earlierRings);
+  const { witnessRing, signals, resources, approvedUntil } = witnessed;
+  const wasStuck = wasStoppedAfterFailure(before, witnessed);
   // The node's own note of a clean exit counts unless a witness saw no announcement.
   const wasShutDown =
-    before.record.corosyncStopped ||
+    (before.record.corosyncStopped && !wasStuck) ||
     signals.includes('corosync') ||
     (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
   // If only Corosync had failed, the exporter has seen the machine shut down afterwards.
   const wasShutDownLater =
     before.record.exitedForShutdown &&
     getRecordEnd(before.ring, before.record) > (witnessRing?.startedAt ?? Infinity);
-  const failureKind = wasShutDownLater ? 'leftUnexpectedly' : 'crashed';
+  const failureKind = wasStuck || wasShutDownLater ? 'leftUnexpectedly' : 'crashed';
   const { outsideMs, leftAt, ...evidence } =
     hasRebooted && !wasShutDown
       ? readRecordsOfEndedBoot(
