@@ -19,7 +19,7 @@ import { buildTimeline } from './explaining/timeline.ts';
 import { FailureCounter, type NodeFailureStats } from './failure-counter.ts';
 import { PEER_WAIT_MS, RecordCloser } from './record-closer.ts';
 import { AlertPeriodRecorder } from './recording/alert-periods.ts';
-import { listCloneStateChanges } from './recording/clone-states.ts';
+import { CloneStateDetector } from './recording/clone-states.ts';
 import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { listMissedRecoveries } from './recording/missed-recoveries.ts';
@@ -65,6 +65,7 @@ export class EventHistory {
   readonly #eventLog: ObservedEventRecorder;
   readonly #membershipLog: MembershipLog;
   readonly #alertPeriods: AlertPeriodRecorder;
+  readonly #cloneStates = new CloneStateDetector();
   readonly #closer: RecordCloser;
   readonly #failures = new FailureCounter(
     () => this.#localNodeId,
@@ -346,7 +347,7 @@ export class EventHistory {
     };
     for (const event of [
       ...listMissedRecoveries(this.timeline, services, findServingMember),
-      ...listCloneStateChanges(this.timeline, services),
+      ...this.#cloneStates.update(this.timeline, services),
     ])
       this.#store.putEvent(event);
   }

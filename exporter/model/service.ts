@@ -64,6 +64,8 @@ export interface HaServiceResource {
   readonly isUnavailable: boolean;
   /** For a clone without promotion: whether any instance works. Undefined until that is confirmed. */
   readonly cloneState?: 'serving' | 'down' | undefined;
+  /** For a clone without promotion: the nodes whose instance has neither failed nor begun to stop. */
+  readonly workingNodes?: readonly string[];
 }
 
 /**

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { summarizePacemakerServicesAndNodes } from '../../exporter/collectors/pacemaker/services.ts';
+import type { PacemakerResource } from '../../exporter/collectors/pacemaker/state.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
@@ -9,9 +10,15 @@ import { buildPacemaker, buildResource } from '../support/states.ts';
 beforeEach(() => vi.useFakeTimers({ toFake: ['Date'], now: 0 }));
 afterEach(() => vi.useRealTimers());
 
-function buildManager(nodes: string[], status = 'runs'): ResourceManagerState {
+function buildManager(
+  nodes: string[],
+  status = 'runs',
+  options: Partial<PacemakerResource> = {},
+): ResourceManagerState {
   const starting = status === 'starting' ? ['node1'] : [];
-  const resources = [buildResource('proxy', nodes, { clone: 'proxy-clone', starting })];
+  const resources = [
+    buildResource('proxy', nodes, { clone: 'proxy-clone', starting, ...options }),
+  ];
   return summarizePacemakerServicesAndNodes(
     buildPacemaker(resources, { isSimulationPending: status !== 'runs' }),
     [{ name: 'proxy', resources, nodes, promoted: [], status: { kind: 'ready' } }],
@@ -101,6 +108,41 @@ test.each([
     '10 stopped 2, 11 runs 1, 9000 starting, 9010 started 1',
     '',
   ],
+  [
+    'is refreshed on one node while it starts on another',
+    '10 stopped 1, 11 runs 2, 50 starting, 58 started 1',
+    '',
+  ],
+  [
+    'is stopped after a restart by hand',
+    '10 monitor 1, 20 runs 1, 90 stopped 1, 91 runs, 120 started 1',
+    '',
+  ],
+  [
+    'ends unseen long after another instance',
+    '10 stopped 1, 60 runs 2, 70 start 2, 71 runs, 99 started 1',
+    '',
+  ],
+  [
+    'fails again after an instance has ended unseen',
+    `${STARTED}, 10 stopped 1, 20 runs, 30 started 1, 31 runs 1, 80 monitor 1, 81 runs, 90 started 1`,
+    'proxy down for 10 s',
+  ],
+  [
+    'fails long before a status shows it',
+    '25 runs 1, 10 monitor 1, 26 runs, 70 started 1',
+    'proxy down for 60 s',
+  ],
+  [
+    'fails, as a peer reports first',
+    '10 monitor 1, 12 runs 1, 13 runs, 70 started 1',
+    'proxy down for 60 s',
+  ],
+  [
+    'is listed on a lost node until its fencing',
+    '1 started 2, 60 lost 2, 99 runs 2, 100 runs, 110 started 1',
+    'proxy down for at most 50 s',
+  ],
   ['stops unseen on its last node', `${STARTED}, 10 stopped 1, 90 runs`, ''],
   [
     'fails on a node with a fast clock',
@@ -113,6 +155,17 @@ test.each([
       .incidents.map((each) => each.impact)
       .join(''),
   ).toBe(impact);
+});
+
+test('a clone serves while one instance has failed, and a stopping one does not count as working', () => {
+  const active = [
+    { node: 'node1', promoted: false, failed: true },
+    { node: 'node2', promoted: false, stopping: true },
+    { node: 'node3', promoted: false },
+  ];
+  expect(buildManager([], 'runs', { active }).services[0]?.parts).toMatchObject([
+    { cloneState: 'serving', workingNodes: ['node3'] },
+  ]);
 });
 
 test('the start that ends an outage is listed, also after the clone is deleted', () => {

@@ -186,7 +186,12 @@ function describePart(
     id: resource.id,
     isUnavailable: isResourceUnavailable(resource),
     recoveryEvent,
-    ...(!recoveryEvent && { cloneState: findCloneState(resource, state) }),
+    ...(!recoveryEvent && {
+      cloneState: findCloneState(resource, state),
+      workingNodes: resource.active
+        .filter(({ failed, stopping }) => !failed && !stopping)
+        .map(({ node }) => node),
+    }),
   };
 }
 

@@ -17,6 +17,14 @@ export interface CloneOutage {
   readonly recovery: ClusterEvent | undefined;
 }
 
+/** What the events show about the instances of a clone. */
+export interface CloneTrace {
+  readonly resource: string;
+  readonly outages: readonly CloneOutage[];
+  /** The last failure, stop or departure that ended an instance on each node. */
+  readonly lastEndByNode: ReadonlyMap<string, ClusterEvent>;
+}
+
 /** Lists the outages that a status has confirmed, if their beginning is known. `timeline` is newest first. */
 export function listCloneOutages(
   timeline: readonly ClusterEvent[],
@@ -26,24 +34,27 @@ export function listCloneOutages(
       event.kind === 'unavailable' && event.isLate ? event.resource : [],
     ),
   );
+  return traceClones([...resources], timeline).flatMap(({ outages }) => outages);
+}
+
+/** Follows the instances of some clones through a timeline, which is newest first. */
+export function traceClones(
+  resources: readonly string[],
+  timeline: readonly ClusterEvent[],
+): readonly CloneTrace[] {
+  if (resources.length === 0) return [];
   const eventsByResource = groupByKeys([...timeline].reverse(), (event) =>
-    'resource' in event
-      ? [event.resource]
-      : isNodeDeparture(event)
-        ? [...resources]
-        : [],
+    'resource' in event ? [event.resource] : isNodeDeparture(event) ? resources : [],
   );
-  return [...resources].flatMap((resource) =>
-    findOutages(resource, eventsByResource.get(resource) ?? []),
+  return resources.map((resource) =>
+    traceClone(resource, eventsByResource.get(resource) ?? []),
   );
 }
 
 /** `events` are those of one clone and all departures, oldest first. */
-function findOutages(
-  resource: string,
-  events: readonly ClusterEvent[],
-): readonly CloneOutage[] {
+function traceClone(resource: string, events: readonly ClusterEvent[]): CloneTrace {
   const outages: CloneOutage[] = [];
+  const lastEndByNode = new Map<string, ClusterEvent>();
   const lastKindByNode = new Map<string, ClusterEvent['kind']>();
   let cause: ClusterEvent | undefined;
   for (const [index, event] of events.entries()) {
@@ -71,10 +82,13 @@ function findOutages(
     // Only a start shows that the clone ran on a node that has left, or even existed then.
     const isProven = !isNodeDeparture(event) || previous === 'started';
     if (isRecovery(event)) cause = undefined;
-    else if (endsInstance(event, previous)) cause = isProven ? event : undefined;
+    else if (endsInstance(event, previous)) {
+      cause = isProven ? event : undefined;
+      lastEndByNode.set(node, event);
+    }
     lastKindByNode.set(node, event.kind);
   }
-  return outages;
+  return { resource, outages, lastEndByNode };
 }
 
 const isRecovery = ({ kind }: ClusterEvent): boolean =>

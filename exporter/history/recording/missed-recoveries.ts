@@ -4,7 +4,7 @@ import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { bootId } from '../clock.ts';
 
 /** How long a status can still show a resource as running after it went down. */
-const MAX_STATUS_DELAY_MS = 30_000;
+export const MAX_STATUS_DELAY_MS = 30_000;
 
 /** Returns, by resource, the time of the last event, unless that event is a recovery. */
 const findOpenOutages = memoizeByObjectIdentity(
