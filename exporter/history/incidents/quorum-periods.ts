@@ -15,6 +15,7 @@ import { createPastNodeResolver } from '../explaining/node-names.ts';
 import type { RingWithNodeRecord } from '../explaining/node-restarts.ts';
 import {
   areSameMembership,
+  indexRingsByMembership,
   type ReconstructedRing,
   reconstructRingsFromRecords,
   ringsShareABootId,
@@ -104,9 +105,10 @@ export function measureQuorumPeriods(
   }
   // If a quorum device moves its vote during a split, the side that loses it gets no event.
   const failures = timeline.filter(isNodeFailure);
+  const listSameMembership = indexRingsByMembership(rings);
   for (const lastRing of rings.filter(({ quorate }) => quorate)) {
-    const next = rings.find(
-      (ring) => ring.index > lastRing.index && areSameMembership(lastRing, ring),
+    const next = listSameMembership(lastRing).find(
+      ({ index }) => index > lastRing.index,
     );
     const split =
       next &&
