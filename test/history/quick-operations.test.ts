@@ -56,6 +56,10 @@ test.each([
     'app started a 30, app stopped a, app started b 30, app stopped b',
   ],
   [
+    'a move after a brief start',
+    'db stopped b, app started a 500, app stopped a, app started b 30',
+  ],
+  [
     'a move that ends in a slow failure',
     'app started a 500, app stopped a, app failed b 1400',
   ],
