@@ -87,7 +87,7 @@ export const CorosyncSyncStuck = defineCheck({
   pendingSeverity: 'warning',
   forSeconds: 90,
   // With a quorum device, it fails for a few seconds at every departure.
-  ignoresFlapping: true,
+  needsContinuousFailure: true,
   isRecordedInHistory: true,
   labels: ['node'],
   summary: 'A membership change is in progress on {node}',

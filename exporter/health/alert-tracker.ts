@@ -66,6 +66,7 @@ export class AlertTracker {
     const now = performance.now() / 1000;
     this.#expireTimers(now);
     const failing = this.#recordFailures(dropProblemsBeyondAlertLimit(problems), now);
+    this.#discardInterruptedTimers(problems, isUnknown);
     const held = this.#holdOrResolve(failing, isUnknown, now);
     this.#store?.save(() =>
       Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({
@@ -148,6 +149,21 @@ export class AlertTracker {
     return new Map(active.map((timer) => [getProblemKey(timer.problem), timer]));
   }
 
+  /** Discards the pending timers of the checks that must fail continuously, and have passed. */
+  #discardInterruptedTimers(
+    problems: readonly Problem[],
+    isUnknown: HealthCheckResults['isUnknown'],
+  ): void {
+    for (const [key, timer] of this.#timers) {
+      const { problem } = timer;
+      if (!problem.check.needsContinuousFailure || isFiring(timer)) continue;
+      const isFailing = problems.some(
+        (each) => getProblemKey(each) === getProblemKey(problem),
+      );
+      if (!isFailing && !isUnknown(problem)) this.#timers.delete(key);
+    }
+  }
+
   /**
    * Marks the alert timers whose health check now passes as resolved. Returns the timers
    * whose alert stays pending or firing because the check cannot be evaluated or is
@@ -168,7 +184,7 @@ export class AlertTracker {
         Array.from(failing.values(), (each) => getProblemKey(each.problem)),
       );
       const isHeld = !failingKeys.has(getProblemKey(problem)) && isUnknown(problem);
-      if (problem.check.ignoresFlapping && !isFiring(timer)) {
+      if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
         this.#timers.delete(key);
       } else if (isHeld) {
         this.#timers.set(key, { ...timer, lastActiveAt: now });

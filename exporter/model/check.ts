@@ -39,11 +39,16 @@ export interface CheckDefinition<Label extends string = string> {
   /** How long the check must fail before it fires. Omitted with severity `info`. */
   readonly forSeconds?: number;
   /**
-   * Whether the delay of a pending alert starts again as soon as the check passes once, instead
-   * of surviving a short recovery. This is for a check that also fails briefly during other
+   * Whether the alert delay starts again as soon as the check passes once, instead of
+   * surviving a short recovery. This is for a check that also fails briefly during other
    * faults, whose repetitions must not add up.
    */
   readonly ignoresFlapping?: boolean;
+  /**
+   * Whether a pending alert starts again when the check passes. Unlike with `ignoresFlapping`,
+   * it survives an unknown result, and an alert that has fired survives a short recovery.
+   */
+  readonly needsContinuousFailure?: boolean;
   /**
    * The alert delay that replaces `forSeconds` while a node is out of service, that is, while
    * a check with `isPlannedWork` is failing.

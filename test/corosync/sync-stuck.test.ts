@@ -48,16 +48,21 @@ test('a node without quorum keeps that alert if its token is overdue', async () 
   expect(await listChecksAtTokenAge(200)).toEqual(['CorosyncNodeWithoutQuorum']);
 });
 
-/** Whether the alert fires in the end. Each character is a read, 5 s after the last, and `w` is a wait. */
+/**
+ * Whether the alert fires in the end. Each character is a read, 5 s after the last: `w` is a wait,
+ * `t` an overdue token, and `?` an unknown result.
+ */
 function fires(reads: string): boolean {
   const tracker = new AlertTracker();
   const results = [...reads].map((each) => {
     vi.advanceTimersByTime(5_000);
     const problems = findProblems(
-      { ...buildCluster(), syncing: each === 'w' },
+      { ...buildCluster(), syncing: each === 'w', isTokenOverdue: each === 't' },
       'CorosyncSyncStuck',
     );
-    return tracker.update({ problems, isUnknown: () => false })[0]?.state === 'firing';
+    return (
+      tracker.update({ problems, isUnknown: () => each === '?' })[0]?.state === 'firing'
+    );
   });
   return results.at(-1) === true;
 }
@@ -65,8 +70,13 @@ function fires(reads: string): boolean {
 test('one long wait fires the alert, and separate short ones do not add up', () => {
   expect(fires('w'.repeat(20))).toBe(true);
   expect(fires('.........w'.repeat(10))).toBe(false);
+  expect(fires('ttw.....t')).toBe(false);
 });
 
 test('an alert that has fired resumes after a short recovery', () => {
   expect(fires(`${'w'.repeat(20)}..w`)).toBe(true);
+});
+
+test.each(['ww?ww', 'wwtww'])('the reads %s are one wait', (reads) => {
+  expect(fires(reads.repeat(4))).toBe(true);
 });

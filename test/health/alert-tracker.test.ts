@@ -103,10 +103,10 @@ test('a check that fails again soon after it resolved fires without delay', () =
   expect(run(tracker, down, 10)).toEqual(['firing']);
 });
 
-test('a pending alert that ignores flapping starts its delay again after each pass', () => {
+test('a check that ignores flapping starts its delay again after each pass', () => {
   const tracker = new AlertTracker();
   const brief = { ...down, check: { ...check, ignoresFlapping: true } };
-  run(tracker, brief, 100);
+  run(tracker, brief, 200);
   run(tracker, 'passing', 10);
   expect(run(tracker, brief, 100)).toEqual(times(10, 'pending'));
   run(tracker, 'unknown', 60);
