@@ -82,6 +82,14 @@ const cases: readonly [
     () => moveInMaintenance(unmanage),
     movesBack,
   ],
+  [
+    'crm_attribute --type rsc_defaults --name is-managed --delete',
+    () =>
+      moveInMaintenance(
+        'crm_attribute --type rsc_defaults --name is-managed --update false',
+      ),
+    movesBack,
+  ],
 ];
 
 test.each(cases)('%s has the documented effect', (command, create, next) => {
