@@ -347,7 +347,7 @@ export class EventHistory {
     };
     for (const event of [
       ...listMissedRecoveries(this.timeline, services, findServingMember),
-      ...this.#cloneStates.update(this.timeline, services),
+      ...this.#cloneStates.update(this.timeline, services, this.#localNodeId),
     ])
       this.#store.putEvent(event);
   }

@@ -29,10 +29,11 @@ function buildManager(
 /**
  * Plays steps of the form "SECOND WHAT NODES". `monitor` and `start` are operations that fail,
  * `runs` is a status, and `starting` and `unprobed` are statuses that the simulation has not confirmed.
+ * `exporter` starts a new exporter on that node.
  */
 function play(script: string) {
   const store = new HistoryStore();
-  const history = new EventHistory({ store });
+  let history = new EventHistory({ store });
   let manager = buildManager(['node1', 'node2']);
   for (const step of script.split(', ')) {
     const [second, what = '', ...ids] = step.split(' ');
@@ -43,6 +44,11 @@ function play(script: string) {
     if (['runs', 'starting', 'unprobed'].includes(what)) {
       manager = buildManager(nodes, what);
       history.setResourceManager(manager);
+    } else if (what === 'exporter') {
+      history = new EventHistory({ store });
+      history.setLocalNodeId(Number(ids[0]));
+    } else if (what === 'inquorate') {
+      store.putEvent({ time, kind: 'quorum', quorate: false });
     } else if (what === 'lost') {
       const node = { id: Number(ids[0]), name: event.node };
       history.record({ time, kind: 'loss', node, resources: [] });
@@ -142,6 +148,26 @@ test.each([
     'is listed on a lost node until its fencing',
     '1 started 2, 60 lost 2, 99 runs 2, 100 runs, 110 started 1',
     'proxy down for at most 50 s',
+  ],
+  [
+    'stops, as a peer reports long before the status',
+    '10 stopped 1, 25 runs 1, 26 runs, 70 started 1',
+    'proxy down for 60 s',
+  ],
+  [
+    'loses power with the local node',
+    '1 started 1, 60 lost 1, 99 exporter 1, 100 runs, 110 started 1',
+    'proxy down for at most 50 s',
+  ],
+  [
+    'loses another node before the exporter starts',
+    '1 started 1, 60 lost 1, 99 exporter 2, 100 runs, 110 started 1',
+    '',
+  ],
+  [
+    'stops without quorum',
+    '5 runs 1 2, 9 inquorate, 10 stopped 1, 60 runs, 70 started 1',
+    'proxy down for 60 s',
   ],
   ['stops unseen on its last node', `${STARTED}, 10 stopped 1, 90 runs`, ''],
   [

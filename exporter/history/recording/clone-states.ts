@@ -1,5 +1,6 @@
 import {
   type ClusterEvent,
+  getAbsence,
   getReturnTime,
   isNodeDeparture,
 } from '../../model/event.ts';
@@ -35,6 +36,7 @@ export class CloneStateDetector {
   update(
     timeline: readonly ClusterEvent[],
     services: readonly HaService[],
+    localNodeId: number | undefined,
   ): readonly ClusterEvent[] {
     const time = Date.now();
     const lastWorkingByResource = new Map<string, WorkingStatus>();
@@ -59,7 +61,8 @@ export class CloneStateDetector {
     this.#lastWorkingByResource = lastWorkingByResource;
     // If a clone can have outlived its recorded operations, none of them may date the outage.
     for (const trace of traceClones(downIds, timeline))
-      if (!this.#hasRecordedEnd(trace)) availableIds.push(trace.resource);
+      if (!this.#hasRecordedEnd(trace, timeline, localNodeId))
+        availableIds.push(trace.resource);
     const common = { isLate: true, time, clock: bootId, node: '' };
     return [
       ...availableIds.map(
@@ -72,15 +75,35 @@ export class CloneStateDetector {
   }
 
   /** Whether the history has the end of each instance that was last seen working. */
-  #hasRecordedEnd({ resource, lastEndByNode }: CloneTrace): boolean {
+  #hasRecordedEnd(
+    { resource, lastEndByNode }: CloneTrace,
+    timeline: readonly ClusterEvent[],
+    localNodeId: number | undefined,
+  ): boolean {
     const status = this.#lastWorkingByResource.get(resource);
-    // The exporter's previous process can have seen a working instance until it exited.
+    const ends = [...lastEndByNode.values()];
     if (!status)
-      return [...lastEndByNode.values()].some(({ time }) => time >= this.#startedAt);
+      return ends.some((end) => this.#followsPreviousProcess(end, localNodeId));
+    // The departures that cost quorum are derived only later, from the peers' records.
+    const isNewer = ({ time }: ClusterEvent): boolean => time >= status.readAt;
+    if (
+      timeline.some((each) => each.kind === 'quorum' && !each.quorate && isNewer(each))
+    )
+      return ends.some(isNewer);
     return status.nodes.every((node) => {
       const end = lastEndByNode.get(node);
       return end !== undefined && isNewerThanStatus(end, node, status);
     });
+  }
+
+  /** Whether the exporter's previous process cannot have seen a status after an event. */
+  #followsPreviousProcess(
+    event: ClusterEvent,
+    localNodeId: number | undefined,
+  ): boolean {
+    return isNodeDeparture(event) && getAbsence(event).node.id === localNodeId
+      ? getReturnTime(event) >= this.#startedAt - MAX_STATUS_DELAY_MS
+      : event.time >= this.#startedAt;
   }
 }
 
@@ -95,8 +118,11 @@ function isNewerThanStatus(
   const wasKnown = knownEvents.some(
     (each) => 'resource' in each && each.node === node && each.time >= end.time,
   );
-  // A peer can report an operation just before the local status does.
+  // A peer can report an operation before the local status does. But after a failure, a restart
+  // by hand looks the same, because it leaves no operation.
+  const mayHaveRecovered = wasKnown && end.kind === 'failed';
   return (
-    readAt - end.time < (wasKnown ? MIN_CORRECTED_CLOCK_OFFSET_MS : MAX_STATUS_DELAY_MS)
+    readAt - end.time <
+    (mayHaveRecovered ? MIN_CORRECTED_CLOCK_OFFSET_MS : MAX_STATUS_DELAY_MS)
   );
 }
