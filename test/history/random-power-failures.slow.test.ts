@@ -59,15 +59,19 @@ test.each(
   },
 );
 
-test.each([2 * hours, -2 * hours])(
-  'a late exporter whose clock is wrong by %i ms does not move a crash',
-  async (errorMs) => {
+test.each([
+  [2 * hours, '20 min'],
+  [2 * hours, '5 h'],
+  [-2 * hours, '20 min'],
+])(
+  'a late exporter whose clock is wrong by %i ms does not move a crash of %s',
+  async (errorMs, outage) => {
     const cluster = await SimulatedCluster.start();
     await cluster.run(
       `shutDown 3, setClock 3 ${errorMs}, bootWithoutExporter 3, 1 min, startExporter 3, settle, 3 h`,
     );
     const crashedAt = cluster.now;
-    await cluster.run('crash 1 2 3, 20 min, boot 1 2 3');
+    await cluster.run(`crash 1 2 3, ${outage}, boot 1 2 3`);
     for (const id of IDS)
       expect(await listErrorsMs(cluster, 1, id, crashedAt)).toEqual(ONE_RIGHT_DATE);
   },

@@ -104,3 +104,14 @@ test.each(
     ]);
   },
 );
+
+test('an unannounced clean stop stays planned work if the exporter restarts afterwards', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('1 h');
+  const stoppedAt = cluster.now;
+  await cluster.killCorosync(2, true);
+  await cluster.run('3 min, upgradeExporter 2, 1 min, restartCorosync 2');
+  expect(await listAbsences(cluster, 1, stoppedAt)).toMatchObject([
+    { isPlanned: true },
+  ]);
+});

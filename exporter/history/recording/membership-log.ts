@@ -214,7 +214,7 @@ export class MembershipLog {
    */
   extendCurrentRecord(): void {
     const record = this.#store.currentRecord;
-    if (record && !this.#corosyncDownAt)
+    if (record && !record.corosyncStopped && !this.#corosyncDownAt)
       this.#store.putHeartbeat(extendRecordDurationToNow(record));
   }
 
