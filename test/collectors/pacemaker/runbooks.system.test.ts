@@ -82,14 +82,6 @@ const cases: readonly [
     () => moveInMaintenance(unmanage),
     movesBack,
   ],
-  [
-    'crm_attribute --type rsc_defaults --name is-managed --delete',
-    () =>
-      moveInMaintenance(
-        'crm_attribute --type rsc_defaults --name is-managed --update false',
-      ),
-    movesBack,
-  ],
 ];
 
 test.each(cases)('%s has the documented effect', (command, create, next) => {
@@ -130,6 +122,8 @@ const explained = [
   /^pkill/,
   // It moves nothing. settings.system.test.ts runs it.
   /^crm_attribute --name stonith-timeout --update 120s$/,
+  // It needs a local node, so the real cluster below runs it.
+  /^crm_attribute --type rsc_defaults --name is-managed --delete$/,
   // The fencing history is no input of the scheduler.
   /^stonith_admin --cleanup --history NODE$/,
   // Only for a node that corosync.conf no longer lists.
@@ -211,6 +205,18 @@ describe('on a real cluster', () => {
 
     await run(1, end);
     await expect.poll(() => locate('nginx')).toEqual(['node1']);
+  });
+
+  test('the remedy for unmanaged defaults makes the resources managed again', async () => {
+    const readStatus = () => run(1, 'crm_mon --one-shot');
+    await run(1, 'crm_attribute --type rsc_defaults --name is-managed --update false');
+    await expect.poll(readStatus).toContain('unmanaged');
+    const [end = ''] = listCommands(
+      readManualSection('End maintenance'),
+      /rsc_defaults/,
+    );
+    await run(1, `${end}; crm_resource --wait`);
+    await expect.poll(readStatus).not.toContain('unmanaged');
   });
 
   test('the remedy for a duplicate stops one instance, and leaves the other running', async () => {
