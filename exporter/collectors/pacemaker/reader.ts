@@ -33,6 +33,8 @@ import { StatusChangeDetector } from './status-changes.ts';
  * seconds, or later if a simulation takes long.
  */
 const MAX_STATUS_AGE_MS = 45_000;
+/** How long a restart of the helper can take. After a crash, systemd waits five seconds. */
+const MAX_HELPER_RESTART_MS = 15_000;
 
 const EXCEEDED_LIMIT: ExceededInputLimit = {
   input: 'Pacemaker status',
@@ -59,6 +61,8 @@ export class PacemakerStatusReader
   readonly #predictFailover = memoizeLast(predictFailover);
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
+  /** When the status was first found missing, on the monotonic clock. Undefined while it exists. */
+  #statusMissingSince: number | undefined = Number.NEGATIVE_INFINITY;
   readonly #controllers = new ControllerTracker();
   readonly #changes = new StatusChangeDetector();
 
@@ -91,7 +95,7 @@ export class PacemakerStatusReader
         state: { pacemaker: hasHelper ? createReading('outdated') : UNKNOWN_COMPONENT },
       };
     }
-    const status = this.#readFile('status');
+    const status = this.#readStatus(corosync);
     const configuration = status && this.#readFile('configuration');
     const isTooLarge = status?.isTooLarge || configuration?.isTooLarge;
     if (status && isTooLarge && isStatusCurrent(status, corosync))
@@ -131,6 +135,23 @@ export class PacemakerStatusReader
     return (await this.#requestRefresh())
       ? ''
       : 'Pacemaker did not respond in time. Try again.';
+  }
+
+  /**
+   * Reads the status file. Each restart of the helper deletes it, and a stopped Pacemaker would
+   * then count as not installed. So in that case, the file reads as empty for a while.
+   */
+  #readStatus({ groups }: CorosyncState): StatusFileWithLiveness | undefined {
+    const status = this.#readFile('status');
+    if (status) {
+      this.#statusMissingSince = undefined;
+      return status;
+    }
+    const now = performance.now();
+    this.#statusMissingSince ??= now;
+    const mayBeRestarting = now - this.#statusMissingSince < MAX_HELPER_RESTART_MS;
+    const runsLocally = Boolean(findControllerGroup(groups)?.pid);
+    return mayBeRestarting && !runsLocally ? { text: '', ageMs: Infinity } : undefined;
   }
 
   #readState(

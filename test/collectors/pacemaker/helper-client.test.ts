@@ -2,6 +2,7 @@ import {
   appendFileSync,
   mkdtempSync,
   renameSync,
+  rmSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -83,3 +84,50 @@ test('each new status triggers exactly one change notification', async () => {
     expect(read('status')?.text).toBe(`${number}`);
   }
 });
+
+test('a stopped Pacemaker stays down, and refuses reboots, during each restart of the helper', async ({
+  onTestFinished,
+}) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const directory = mkdtempSync(join(tempDir, 'helper-'));
+  const statusPath = join(directory, 'status.xml');
+  const reader = new PacemakerStatusReader(createStatusFileReader(directory));
+  const assessAfter = async (seconds: number) => {
+    vi.advanceTimersByTime(1000 * seconds);
+    const { state } = await reader.report(buildCluster());
+    const cluster = { ...buildCluster(), ...state };
+    return {
+      checks: evaluateChecks(cluster).problems.map(({ check }) => check.id),
+      mayReboot: decideReboot(evaluate(cluster)).yes,
+    };
+  };
+  const down = { checks: ['PacemakerDown'], mayReboot: false };
+  for (const secondsUntilRead of [0, 60]) {
+    writeFileSync(statusPath, '');
+    expect(await assessAfter(0)).toEqual(down);
+    rmSync(statusPath);
+    expect(await assessAfter(secondsUntilRead)).toEqual(down);
+    expect(await assessAfter(10)).toEqual(down);
+  }
+  // Pacemaker has been removed from the cluster.
+  expect(await assessAfter(10)).toEqual({ checks: [], mayReboot: true });
+});
+
+test.each([
+  ['on another node', { members: { 1: 0, 2: 1 }, pid: 0 }, 'silent'],
+  ['locally', { members: { 1: 1, 2: 1 }, pid: 42 }, 'unwatched'],
+])(
+  'a deleted status blames the helper only beside Pacemaker: it runs %s',
+  async (_, group, reason) => {
+    const directory = mkdtempSync(join(tempDir, 'helper-'));
+    const reader = new PacemakerStatusReader(createStatusFileReader(directory));
+    const cluster = { ...buildCluster(), groups: [{ name: 'crmd', ...group }] };
+    writeFileSync(join(directory, 'status.xml'), '');
+    await reader.report(cluster);
+    rmSync(join(directory, 'status.xml'));
+    expect((await reader.report(cluster)).state?.pacemaker?.noStatusReason).toBe(
+      reason,
+    );
+  },
+);

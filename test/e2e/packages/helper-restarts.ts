@@ -31,6 +31,7 @@ export async function testHelperRestarts(suite: Suite): Promise<void> {
     machine.write(`${dropIns}/container.conf`, CONTAINER_MOUNTS);
     machine.sh('systemctl daemon-reload; systemctl restart corosync-exporter');
     await testStopsAndStarts(machine);
+    await testCrashWithoutPacemaker(machine);
   } finally {
     await machine.destroy();
   }
@@ -67,4 +68,19 @@ async function testStopsAndStarts(machine: Machine): Promise<void> {
   }
   machine.sh(`systemctl start ${PACEMAKER_HELPER}`);
   await step('the exporter reads Pacemaker again', readsPacemaker);
+}
+
+async function testCrashWithoutPacemaker(machine: Machine): Promise<void> {
+  const assertDown = () => assertMatch(machine.get('/metrics'), /^pacemaker_up 0$/m);
+  const hasStatus = () => machine.sh(`ls ${DIRECTORY}`).includes('status.xml');
+  machine.sh('systemctl stop pacemaker');
+  await step('a stopped Pacemaker is down', assertDown);
+  machine.sh(`systemctl kill --signal=KILL ${PACEMAKER_HELPER}`);
+  await step('a crash of the helper deletes the status', () => !hasStatus());
+  const results = new Set<string | undefined>();
+  await step('systemd restarts the helper', () => {
+    results.add(/^pacemaker_up .*/m.exec(machine.get('/metrics'))?.[0]);
+    return hasStatus();
+  });
+  deepStrictEqual([...results], ['pacemaker_up 0']);
 }
