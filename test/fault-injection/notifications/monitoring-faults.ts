@@ -21,6 +21,8 @@ const FAILING_HEALTH_CHECKS = new URL('failing-health-checks.mjs', import.meta.u
 const GAP_SECONDS = 105;
 /** The time that Prometheus needs for two scrapes and an evaluation. */
 const RECOVERY_SECONDS = 45;
+/** How long our alertmanager.yml holds an alert that has missed the first message of its group. */
+const GROUP_INTERVAL_SECONDS = 120;
 
 /** Refuses the next scrape of every node. The exporters keep running. */
 async function refuseScrape({ lab, run }: ClusterStack): Promise<void> {
@@ -238,8 +240,17 @@ export const monitoringFaultScenarios: readonly NotificationScenario[] = [
     async play(cluster) {
       await corosyncFaults.splitBrain.inject(cluster.site);
       await expectDelivery(cluster, 'CorosyncSplitBrain', 105 + DELIVERY_SECONDS);
-      await expectDelivery(cluster, 'CorosyncNodeVanished node3', 0);
-      await expectDelivery(cluster, 'CorosyncNodeMissing node3', 300);
+      // Each partition reports the other, and either can be scraped first.
+      await expectDelivery(
+        cluster,
+        'CorosyncNodeVanished node3',
+        GROUP_INTERVAL_SECONDS,
+      );
+      await expectDelivery(
+        cluster,
+        'CorosyncNodeMissing node3',
+        300 + GROUP_INTERVAL_SECONDS,
+      );
     },
   },
   {
