@@ -5,6 +5,7 @@ import type { CorosyncState } from './state.ts';
 const {
   VOTEQUORUM_INFO_QUORATE: QUORATE,
   VOTEQUORUM_INFO_TWONODE: TWO_NODE,
+  VOTEQUORUM_INFO_WAIT_FOR_ALL: WAIT_FOR_ALL,
   VOTEQUORUM_INFO_AUTO_TIE_BREAKER: AUTO_TIE_BREAKER,
   VOTEQUORUM_INFO_QDEVICE_CAST_VOTE: QDEVICE_CAST_VOTE,
   VOTEQUORUM_INFO_QDEVICE_MASTER_WINS: QDEVICE_MASTER_WINS,
@@ -77,20 +78,29 @@ export function countSpareVotes(state: CorosyncState): number | undefined {
     : undefined;
 }
 
+/** Counts the votes that quorum needs with these expected votes. */
+export const countMajority = (expectedVotes: number): number =>
+  Math.floor(expectedVotes / 2) + 1;
+
 /**
- * Whether two partitions could be quorate at the same time, if `neededVotes` are enough
- * for quorum. That happens when the operator has lowered the expected votes, or has added a
- * third node and kept `two_node`.
+ * Counts the votes with which the nodes outside this partition can have a quorum of their own.
+ * Infinity if no number of votes is known to be enough.
  */
-export function allowsTwoQuoratePartitions(
+export function countVotesNeededElsewhere(
   state: Pick<CorosyncState, 'configuration' | 'votes'>,
-  neededVotes?: number,
-): boolean {
-  const { votes } = state;
-  if (votes === undefined || lowersExpectedVotesAutomatically(votes)) return false;
-  const configuredVotes = countConfiguredVotes(state);
-  const isTwoNodeCluster = hasVotequorumFlag(votes, TWO_NODE) && configuredVotes === 2;
-  return !isTwoNodeCluster && 2 * (neededVotes ?? votes.quorum) <= configuredVotes;
+): number {
+  const { votes, configuration } = state;
+  if (votes === undefined) return Infinity;
+  // Any partition of one or two nodes then needs one vote, whatever this partition needs.
+  if (hasVotequorumFlag(votes, TWO_NODE)) return 1;
+  if (!lowersExpectedVotesAutomatically(votes)) return votes.quorum;
+  if (
+    hasVotequorumFlag(votes, WAIT_FOR_ALL) ||
+    hasVotequorumFlag(votes, ALLOW_DOWNSCALE)
+  )
+    return Infinity;
+  // last_man_standing has lowered the expected votes only here. The others can regroup.
+  return countMajority(configuration?.expectedVotes || countConfiguredVotes(state));
 }
 
 /** Whether Corosync lowers the expected votes by itself when nodes leave. */

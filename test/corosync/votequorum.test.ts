@@ -3,7 +3,6 @@ import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { findLowestNodeWithExporter } from '../../exporter/corosync/membership.ts';
 import {
-  allowsTwoQuoratePartitions,
   countSpareVotes,
   keepsQuorumWithoutNode,
 } from '../../exporter/corosync/votequorum.ts';
@@ -163,26 +162,36 @@ test('there are spare votes only if any member may fail, and all can write their
   expect(count({ votes: undefined })).toBeUndefined();
 });
 
+const LAST_MAN = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
+const WAIT_FOR_ALL = Flag.VOTEQUORUM_INFO_WAIT_FOR_ALL;
+/** Corosync enables wait_for_all with two_node. */
+const TWO_NODE = Flag.VOTEQUORUM_INFO_TWONODE | WAIT_FOR_ALL;
+
 test('without a nodelist, the expected votes of corosync.conf show whether they were lowered', () => {
-  const state = buildCluster({ nodes: 3, needed: 1 });
+  const state = buildCluster({ nodes: 3, absent: [2, 3], needed: 1 });
   const configuration = {
     ...(state.configuration as RunningCorosyncConfig),
     hasNodeList: false,
     expectedVotes: 3,
   };
-  expect(allowsTwoQuoratePartitions({ ...state, configuration })).toBe(true);
-  expect(allowsTwoQuoratePartitions({ configuration, votes: undefined })).toBe(false);
+  expect(listCheckIds({ ...state, configuration })).toContain(
+    'CorosyncExpectedVotesTooLow',
+  );
 });
 
 test('expected votes are too low if two partitions could have quorum', () => {
   const isLow = (nodes: number, expected: number, options = {}) => {
     const needed = Math.floor(expected / 2) + 1;
-    return allowsTwoQuoratePartitions(buildCluster({ nodes, needed, ...options }));
+    // Corosync never expects fewer votes than its members have.
+    const absent = [1, 2, 3, 4, 5].slice(expected, nodes);
+    return listCheckIds(buildCluster({ nodes, absent, needed, ...options })).includes(
+      'CorosyncExpectedVotesTooLow',
+    );
   };
   expect([3, 2, 1].map((expected) => isLow(3, expected))).toEqual([false, false, true]);
   expect([5, 4, 3].map((expected) => isLow(5, expected))).toEqual([false, false, true]);
   // Corosync has started with a quorum device, and without the third node.
-  expect(isLow(3, 3, { device: 1 })).toBe(false);
+  expect(isLow(3, 3, { device: 1, absent: [3] })).toBe(false);
   // With last_man_standing, Corosync lowers the expected votes by design.
   const flags = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
   expect(isLow(5, 3, { flags })).toBe(false);
@@ -207,14 +216,22 @@ test('a low expected_votes in corosync.conf is reported, because it applies agai
   ).toEqual([1, 0, 0]);
   const flags = Flag.VOTEQUORUM_INFO_TWONODE;
   expect(listCauses(2, 1, { flags, needed: 1 })).toEqual([]);
+  expect(listCauses(2, 1, { flags: LAST_MAN })).toHaveLength(1);
+  expect(listCauses(2, 1, { flags: Flag.VOTEQUORUM_INFO_ALLOW_DOWNSCALE })).toEqual([]);
 });
 
-test('two_node is a problem with three nodes, but not with two', () => {
-  const flags = Flag.VOTEQUORUM_INFO_TWONODE;
-  const problems = (nodes: number) =>
-    listCheckIds(buildCluster({ nodes, flags, needed: 1 }));
-  expect(problems(3)).toContain('CorosyncExpectedVotesTooLow');
-  expect(problems(2)).toEqual([]);
+// `needed` is the quorum that Corosync 3.1.7 reports.
+test.each([
+  [{ nodes: 2, needed: 1 }, false],
+  [{ nodes: 3, needed: 2 }, true],
+  [{ nodes: 3, absent: [3], needed: 1 }, true],
+  [{ nodes: 4, needed: 3 }, true],
+  [{ nodes: 4, absent: [4], needed: 3 }, true],
+])('two_node with %j is a problem: %s', (options, isProblem) => {
+  for (const flags of [TWO_NODE, TWO_NODE | LAST_MAN]) {
+    const found = listCheckIds(buildCluster({ ...options, flags }));
+    expect(found.includes('CorosyncExpectedVotesTooLow')).toBe(isProblem);
+  }
 });
 
 test('without a nodelist, a replaced node does not count as a third node for two_node', () => {
@@ -227,6 +244,8 @@ test('without a nodelist, a replaced node does not count as a third node for two
   };
   const found = listCheckIds({ ...state, configuration });
   expect(found).not.toContain('CorosyncExpectedVotesTooLow');
+  const withThirdMember = { ...buildCluster({ flags }), configuration };
+  expect(listCheckIds(withThirdMember)).toContain('CorosyncExpectedVotesTooLow');
 });
 
 test('an unreachable node that keeps quorum and is not fenced is a split-brain risk', () => {
@@ -249,9 +268,13 @@ test('an unreachable node that keeps quorum and is not fenced is a split-brain r
     noQuorumPolicy: 'ignore',
   });
   expect(hasRisk({ pacemaker: ignoring, votes: undefined })).toBe(true);
+  expect(hasRisk({ nodes: 2, flags: TWO_NODE | LAST_MAN, needed: 1 })).toBe(true);
+  expect(hasRisk({ nodes: 4, flags: TWO_NODE, needed: 3 })).toBe(true);
   // With last_man_standing, the other side has kept its higher number of expected votes.
-  const lastMan = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
-  expect(hasRisk({ nodes: 2, flags: lastMan, needed: 1 })).toBe(false);
+  expect(hasRisk({ nodes: 4, absent: [3, 4], flags: LAST_MAN, needed: 2 })).toBe(false);
+  const lastTwo = { nodes: 5, absent: [3, 4, 5], needed: 2 };
+  expect(hasRisk({ ...lastTwo, flags: LAST_MAN })).toBe(true);
+  expect(hasRisk({ ...lastTwo, flags: LAST_MAN | WAIT_FOR_ALL })).toBe(false);
   // A node that was shut down cleanly runs no services.
   const shutdown = {
     time: 1,

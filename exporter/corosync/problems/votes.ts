@@ -15,8 +15,9 @@ import { PACEMAKER_GROUPS } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import {
-  allowsTwoQuoratePartitions,
   countConfiguredVotes,
+  countMajority,
+  countVotesNeededElsewhere,
   countVotesWithoutNode,
   getNodeVotes,
   hasVotequorumFlag,
@@ -49,27 +50,39 @@ export function explainMissingQdeviceVote(
   };
 }
 
-/** Checks that quorum needs a majority of all votes, both now and after a restart. */
+/** Checks that quorum needs a majority of all votes: now, after a split and after a restart. */
 export function* findLowExpectedVotes(
   state: FinderInputs<'configuration' | 'votes'>,
   check: CheckDefinition<never>,
 ): Iterable<Problem> {
-  const report = (cause: string): Problem =>
-    createProblem(check, {}, { cause, command: SHOW_VOTES_COMMAND });
-  const describeShare = (needed: number | undefined) =>
-    `quorum needs only ${needed} of ${countConfiguredVotes(state)} votes`;
-  if (allowsTwoQuoratePartitions(state)) {
-    yield report(describeShare(state.votes.quorum));
-    return;
+  const cause = explainLowQuorum(state);
+  if (cause) yield createProblem(check, {}, { cause, command: SHOW_VOTES_COMMAND });
+}
+
+function explainLowQuorum(
+  state: FinderInputs<'configuration' | 'votes'>,
+): string | undefined {
+  const { votes, configuration } = state;
+  const total = countConfiguredVotes(state);
+  // While three nodes are members, Corosync needs a majority despite two_node.
+  if (hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_TWONODE)) {
+    // Without a nodelist, a third node can join although the file expects two votes.
+    const allVotes = Math.max(total, votes.totalVotes);
+    return allVotes > 2
+      ? `after a split, quorum needs only 1 of ${allVotes} votes (two_node: 1)`
+      : undefined;
   }
+  // With allow_downscale, expected_votes is a deliberate lower bound.
+  if (hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_ALLOW_DOWNSCALE))
+    return undefined;
+  if (2 * votes.quorum <= total && !lowersExpectedVotesAutomatically(votes))
+    return `quorum needs only ${votes.quorum} of ${total} votes`;
   // The expected votes rise when nodes join, but a restart begins with the file's value.
-  const expected = state.configuration.expectedVotes;
-  if (!expected) return;
-  const needed = Math.floor(expected / 2) + 1;
-  if (allowsTwoQuoratePartitions(state, needed))
-    yield report(
-      `after a restart, ${describeShare(needed)} (expected_votes: ${expected})`,
-    );
+  const { expectedVotes } = configuration;
+  const needed = countMajority(expectedVotes);
+  return expectedVotes && 2 * needed <= total
+    ? `after a restart, quorum needs only ${needed} of ${total} votes (expected_votes: ${expectedVotes})`
+    : undefined;
 }
 
 /** Finds the members without which the others would lose quorum. */
@@ -169,13 +182,11 @@ export function* findSplitBrainRisks(
     ({ id }) => !wasShutDownCleanly(id, state),
   );
   const theirVotes = unreachable.reduce((sum, node) => sum + node.votes, 0);
-  const canBeQuorate =
-    votes !== undefined &&
-    !lowersExpectedVotesAutomatically(votes) &&
-    theirVotes >= votes.quorum;
+  const needed = countVotesNeededElsewhere(state);
+  const canBeQuorate = votes !== undefined && theirVotes >= needed;
   if (!canBeQuorate && !ignoresQuorum) return;
   const independence = canBeQuorate
-    ? `can keep quorum without this partition (${describeLowQuorum(votes)})`
+    ? `can keep quorum without this partition (${describeLowQuorum(votes, needed)})`
     : 'keeps its services without quorum (no-quorum-policy=ignore)';
   const fencing = fencingDisabled
     ? 'fencing is disabled'
@@ -188,7 +199,7 @@ export function* findSplitBrainRisks(
   }
 }
 
-const describeLowQuorum = (votes: VotequorumInfo): string =>
+const describeLowQuorum = (votes: VotequorumInfo, needed: number): string =>
   hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_TWONODE)
     ? 'two_node'
-    : `only ${formatNeededVotes(votes.quorum)}`;
+    : `only ${formatNeededVotes(needed)}`;

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
+import { Lab } from '../lab/lab.ts';
+
+const TWO_NODE = 'two_node: 1';
+const LAST_MAN = 'last_man_standing: 1';
+
+test.for([
+  { nodes: 3, options: [TWO_NODE], hasTwoQuorums: true },
+  { nodes: 4, options: [TWO_NODE, LAST_MAN], hasTwoQuorums: true },
+  {
+    nodes: 2,
+    options: [LAST_MAN, 'expected_votes: 1'],
+    restarts: true,
+    hasTwoQuorums: true,
+  },
+  { nodes: 3, options: [LAST_MAN], hasTwoQuorums: false },
+])(
+  'with $nodes nodes and $options, the exporter warns only if a real split leaves two quorums',
+  async ({ nodes, options, restarts, hasTwoQuorums }, { onTestFinished }) => {
+    const lab = await Lab.up({
+      nodes,
+      configure: (text) =>
+        text.replace('corosync_votequorum', ['$&', ...options].join('\n  ')),
+    });
+    onTestFinished(() => lab.down());
+    const exporter = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
+    const { body } = await exporter.scrapeUntil(
+      ({ body }) =>
+        body.includes('\ncorosync_membership_member{') &&
+        !body.includes('CorosyncSyncStuck') &&
+        !body.includes('CorosyncNodeUnresponsive'),
+    );
+
+    const others = lab.nodes.slice(0, -1).map(({ nodeid }) => nodeid);
+    if (restarts) await Promise.all(lab.nodes.map((node) => node.kill()));
+    lab.partition(others, [nodes]);
+    if (restarts) await Promise.all(lab.nodes.map((node) => node.start()));
+    await lab.waitForMembership(1, others, true);
+    await lab.waitForMembership(nodes, [nodes], hasTwoQuorums);
+
+    expect(body.includes('check="CorosyncExpectedVotesTooLow"')).toBe(hasTwoQuorums);
+  },
+);
