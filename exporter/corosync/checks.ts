@@ -9,7 +9,7 @@ import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from './inhibitors.ts';
-import { isUnableToFormCluster } from './membership.ts';
+import { isChangingMembership, isUnableToFormCluster } from './membership.ts';
 import { findCorosyncDown } from './problems/corosync-down.ts';
 import {
   findMissingNodes,
@@ -66,6 +66,9 @@ export const CorosyncDown = defineCheckVariants(
  */
 const NO_CLUSTER_DELAY_SECONDS = 30;
 
+/** Two failing reads with one passing read between them are at most this far apart. */
+const ONE_PASSING_READ_SECONDS = 33;
+
 const FIREWALL_ADVICE: Pick<Problem, 'cause' | 'command'> = {
   cause:
     'Corosync reports that it is unable to form a cluster (firewall_enabled_or_nic_failure). The members and the quorum that it shows can be outdated',
@@ -80,19 +83,20 @@ const OVERDUE_TOKEN_ADVICE: Pick<Problem, 'cause' | 'command'> = {
     "journalctl -u corosync -n 20   # also look for a firewall rule that blocks Corosync's UDP ports",
 };
 
-/** Fails when Corosync is forming a new membership. It fires only if that does not finish. */
+/** Fails when Corosync is forming a new membership. It fires if that lasts, or keeps recurring. */
 export const CorosyncSyncStuck = defineCheck({
   id: 'CorosyncSyncStuck',
   severity: 'critical',
   pendingSeverity: 'warning',
   forSeconds: 90,
-  // With a quorum device, it fails for a few seconds at every departure.
-  needsContinuousFailure: true,
+  // Under packet loss, single reads pass. With a quorum device, the check also fails for a few
+  // seconds at every departure, and those waits must not add up.
+  pendingFlapWindowSeconds: ONE_PASSING_READ_SECONDS,
   isRecordedInHistory: true,
   labels: ['node'],
-  summary: 'A membership change is in progress on {node}',
+  summary: 'Corosync on {node} has no stable membership',
   impact:
-    'Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.',
+    'Pacemaker, /etc/pve and all other clients of Corosync are blocked during each membership change.',
   inhibitedBy: ['CorosyncDown'],
   perInstance: true,
   isLikelyCause: true,
@@ -100,9 +104,9 @@ export const CorosyncSyncStuck = defineCheck({
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['Corosync', 'is changing its members'],
   needs: ['up', 'syncing', 'localNodeName'],
-  uses: ['votes', 'quorum', 'totem', 'isTokenOverdue'],
+  uses: ['votes', 'quorum', 'totem', 'isTokenOverdue', 'isGathering'],
   *find(state, check) {
-    const { up, syncing, votes, quorum, localNodeName: node } = state;
+    const { up, votes, quorum, localNodeName: node } = state;
     if (isUnableToFormCluster(state)) {
       const advice =
         state.totem?.firewall_enabled_or_nic_failure === 1
@@ -116,15 +120,17 @@ export const CorosyncSyncStuck = defineCheck({
       return;
     }
     // Quorum is undefined while votequorum's answer contradicts the last quorum event.
-    const isChanging = syncing || (votes !== undefined && quorum === undefined);
+    const isChanging =
+      isChangingMembership(state) || (votes !== undefined && quorum === undefined);
     if (!up || !isChanging) return;
     yield createProblem(
       check,
       { node },
       {
         cause:
-          'the members have not finished synchronizing. If this lasts longer than a minute, check the quorum device and the network',
-        command: 'journalctl -u corosync -n 20',
+          'a membership change is in progress. If it lasts or keeps recurring, check the network for packet loss, and then any quorum device',
+        command:
+          'journalctl -u corosync -n 20   # lost tokens, retransmits and links that go down point to the network',
       },
     );
   },
@@ -359,7 +365,7 @@ export const CorosyncQdeviceNotVoting = defineCheck({
   },
 });
 
-/** Fails when half of the votes or fewer are enough for quorum, now or after a restart. */
+/** Fails when half of the votes or fewer are enough for quorum, now, after a split or after a restart. */
 export const CorosyncExpectedVotesTooLow = defineCheck({
   id: 'CorosyncExpectedVotesTooLow',
   severity: 'warning',

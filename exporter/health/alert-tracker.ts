@@ -31,7 +31,7 @@ interface Timer {
   readonly lastFailedAt: number;
   /**
    * When the health check was last seen failing, or could not be evaluated. The timer is
-   * discarded `FLAP_WINDOW_SECONDS` after this time.
+   * discarded one flap window after this time.
    */
   readonly lastActiveAt: number;
   /** The check has passed since it last failed. */
@@ -66,7 +66,6 @@ export class AlertTracker {
     const now = performance.now() / 1000;
     this.#expireTimers(now);
     const failing = this.#recordFailures(dropProblemsBeyondAlertLimit(problems), now);
-    this.#discardInterruptedTimers(problems, isUnknown);
     const held = this.#holdOrResolve(failing, isUnknown, now);
     this.#store?.save(() =>
       Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({
@@ -81,10 +80,10 @@ export class AlertTracker {
   }
 
   #expireTimers(now: number): void {
-    for (const [key, { lastActiveAt, lastFailedAt }] of this.#timers)
+    for (const [key, timer] of this.#timers)
       if (
-        now - lastActiveAt > FLAP_WINDOW_SECONDS ||
-        now - lastFailedAt > MAX_HOLD_SECONDS
+        now - timer.lastActiveAt > getFlapWindowSeconds(timer) ||
+        now - timer.lastFailedAt > MAX_HOLD_SECONDS
       )
         this.#timers.delete(key);
   }
@@ -149,21 +148,6 @@ export class AlertTracker {
     return new Map(active.map((timer) => [getProblemKey(timer.problem), timer]));
   }
 
-  /** Discards the pending timers of the checks that must fail continuously, and have passed. */
-  #discardInterruptedTimers(
-    problems: readonly Problem[],
-    isUnknown: HealthCheckResults['isUnknown'],
-  ): void {
-    for (const [key, timer] of this.#timers) {
-      const { problem } = timer;
-      if (!problem.check.needsContinuousFailure || isFiring(timer)) continue;
-      const isFailing = problems.some(
-        (each) => getProblemKey(each) === getProblemKey(problem),
-      );
-      if (!isFailing && !isUnknown(problem)) this.#timers.delete(key);
-    }
-  }
-
   /**
    * Marks the alert timers whose health check now passes as resolved. Returns the timers
    * whose alert stays pending or firing because the check cannot be evaluated or is
@@ -210,6 +194,12 @@ const isFiring = ({
   skipsDelay,
 }: Timer): boolean =>
   !isDeferred && (skipsDelay || lastFailedAt - firstFailedAt >= problem.forSeconds);
+
+/** Returns how long a timer is kept after its check last failed, or could not be evaluated. */
+const getFlapWindowSeconds = (timer: Timer): number =>
+  timer.isResolved && !isFiring(timer)
+    ? (timer.problem.check.pendingFlapWindowSeconds ?? FLAP_WINDOW_SECONDS)
+    : FLAP_WINDOW_SECONDS;
 
 /**
  * Whether a problem has outlived a planned absence that ended in time. It then gets its whole

@@ -45,10 +45,11 @@ export interface CheckDefinition<Label extends string = string> {
    */
   readonly ignoresFlapping?: boolean;
   /**
-   * Whether a pending alert starts again when the check passes. Unlike with `ignoresFlapping`,
-   * it survives an unknown result, and an alert that has fired survives a short recovery.
+   * The longest time between two failures, with a passing result between them, for which a
+   * pending alert keeps its timer. The default is 90. Unlike `ignoresFlapping`, this affects
+   * neither an unknown result nor an alert that has fired.
    */
-  readonly needsContinuousFailure?: boolean;
+  readonly pendingFlapWindowSeconds?: number;
   /**
    * The alert delay that replaces `forSeconds` while a node is out of service, that is, while
    * a check with `isPlannedWork` is failing.

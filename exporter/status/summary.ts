@@ -1,6 +1,7 @@
 import { findNodesInGroup } from '../corosync/cpg-groups.ts';
 import {
   findNodesOutsidePartition,
+  isChangingMembership,
   isUnableToFormCluster,
 } from '../corosync/membership.ts';
 import { countSpareVotes } from '../corosync/votequorum.ts';
@@ -137,7 +138,11 @@ export function describeQuorum(state: ClusterState): string {
   if (state.up && !state.outage && !state.votes && !state.quorum)
     return 'No quorum provider is configured.';
   // During a membership change, it is not known whether the new members have quorum.
-  if (!state.quorum?.quorate || state.syncing || isUnableToFormCluster(state))
+  if (
+    !state.quorum?.quorate ||
+    isChangingMembership(state) ||
+    isUnableToFormCluster(state)
+  )
     return '';
   // A quorum device can vote for some nodes only.
   const totals = [state.votes?.totalVotes, state.totalVotesAtPeer];

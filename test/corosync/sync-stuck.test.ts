@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { TokenWaitTracker } from '../../exporter/collectors/links/token-wait.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
+import { describeQuorum } from '../../exporter/status/summary.ts';
 import { corosync, pass, read } from '../support/simulation.ts';
 import { buildCluster } from '../support/states.ts';
 import { findProblems, listCheckIds } from './find-problems.ts';
@@ -48,6 +49,60 @@ test('a node without quorum keeps that alert if its token is overdue', async () 
   expect(await listChecksAtTokenAge(200)).toEqual(['CorosyncNodeWithoutQuorum']);
 });
 
+async function readAtCounts(operational: number, gather: number) {
+  corosync.setStats({
+    'stats.srp.operational_entered': BigInt(operational),
+    'stats.srp.gather_entered': BigInt(gather),
+  });
+  await pass(2);
+  return read();
+}
+
+// Each pair is a read, 2 s after the last: operational_entered/gather_entered.
+test.each([
+  ['a first read', '2/9', false],
+  ['a lost token', '2/2 2/3', true],
+  ['a wait for consensus', '2/2 2/3 2/3', true],
+  ['many rounds', '2/2 2/3 2/3 2/5 2/5 2/6 2/6', true],
+  ['a change that has finished', '2/2 2/3 3/4', false],
+  ['a whole change between two reads', '2/2 3/4 3/4', false],
+  ['stats.clear', '2/2 0/0 0/0', false],
+  ['a lost token after stats.clear', '2/2 0/0 0/1', true],
+  [
+    'stats.clear and a change that restores the count',
+    '1/1 1/2 1/2 1/2 1/2 1/2',
+    false,
+  ],
+])('after %s, with the counts %s, the check fails: %s', async (_, reads, fails) => {
+  let found: readonly string[] = [];
+  for (const pair of reads.split(' ')) {
+    const [operational = 0, gather = 0] = pair.split('/').map(Number);
+    found = listCheckIds(await readAtCounts(operational, gather));
+  }
+  expect(found).toEqual(fails ? ['CorosyncSyncStuck'] : []);
+});
+
+test('the counts of a restarted Corosync are not compared with the earlier ones', async () => {
+  await readAtCounts(2, 2);
+  corosync.condition = 'stopped';
+  await read();
+  corosync.condition = 'running';
+  expect((await readAtCounts(2, 4)).isGathering).toBe(false);
+});
+
+test('while Totem gathers, the snapshot keeps its quorum, but promises no spare vote', async () => {
+  await readAtCounts(2, 2);
+  const state = await readAtCounts(2, 3);
+  expect(state.quorum?.quorate).toBe(true);
+  expect(describeQuorum(state)).toBe('');
+});
+
+test('a node without quorum keeps that alert while Totem gathers', async () => {
+  corosync.join([1]);
+  await readAtCounts(3, 3);
+  expect(listCheckIds(await readAtCounts(3, 4))).toEqual(['CorosyncNodeWithoutQuorum']);
+});
+
 /**
  * Whether the alert fires in the end. Each character is a read, 5 s after the last: `w` is a wait,
  * `t` an overdue token, and `?` an unknown result.
@@ -73,8 +128,13 @@ test('one long wait fires the alert, and separate short ones do not add up', () 
   expect(fires('ttw.....t')).toBe(false);
 });
 
+test('changes that recur within half a minute add up', () => {
+  expect(fires('.....w'.repeat(4))).toBe(true);
+  expect(fires('......w'.repeat(10))).toBe(false);
+});
+
 test('an alert that has fired resumes after a short recovery', () => {
-  expect(fires(`${'w'.repeat(20)}..w`)).toBe(true);
+  expect(fires(`${'w'.repeat(20)}..........w`)).toBe(true);
 });
 
 test.each(['ww?ww', 'wwtww'])('the reads %s are one wait', (reads) => {

@@ -51,7 +51,8 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
     forSeconds: 0,
     isRecordedInHistory: true,
     labels: ['link', 'node', 'node_id'],
-    impact: 'If the loss increases, nodes can drop out of the cluster and be fenced.',
+    impact:
+      'Pacemaker, /etc/pve and other clients of Corosync can already be blocked at times. Nodes can drop out of the cluster and be fenced.',
     inhibitedBy: LINK_QUALITY_INHIBITORS,
     perInstance: true,
     rebootRefusal: { kind: 'harmful', permanent: false },

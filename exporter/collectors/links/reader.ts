@@ -47,6 +47,7 @@ export function createLinkReader({
     onQuorumConnected: () => {
       linkQuality.reset();
       isolations.reset();
+      totemReader.noteReconnect();
     },
     onStatsConnected: () => trackedStats.clear(),
     onStatsChange: ({ key, value }) => {

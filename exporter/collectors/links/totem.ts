@@ -7,6 +7,7 @@ import {
   TOTEM_ERROR_LOOKBACK_MS,
   type TotemStats,
 } from '../../model/totem.ts';
+import { GatherTracker } from './gather.ts';
 import { NETWORK_FAULT_LOOKBACK_SECONDS } from './quality/recurrence.ts';
 import { TokenWaitTracker } from './token-wait.ts';
 
@@ -31,6 +32,7 @@ export type TotemSnapshot = Pick<
   CorosyncState,
   | 'totem'
   | 'isTokenOverdue'
+  | 'isGathering'
   | 'recentTotemErrors'
   | 'lastSchedulingDelaySeconds'
   | 'faultyRings'
@@ -56,6 +58,7 @@ export class TotemStatsReader {
   #lastTokenLossCount: number | undefined;
   /** When each token loss of the last hour was noticed, on the monotonic clock. */
   #tokenLostAt: readonly number[] = [];
+  readonly #gather = new GatherTracker();
   readonly #tokenWait = new TokenWaitTracker();
   readonly #onDelay: (delay: SchedulingDelay) => void;
 
@@ -63,7 +66,12 @@ export class TotemStatsReader {
     this.#onDelay = onDelay;
   }
 
-  /** Reads the current statistics. Without the cluster's timeouts, the token's age is not judged. */
+  /** Notes a new connection to Corosync, which may have restarted. */
+  noteReconnect(): void {
+    this.#gather.reset();
+  }
+
+  /** Reads the current statistics. Without the cluster's timeouts, Totem's progress is not judged. */
   async read(
     stats: CmapStatsReader,
     failureDetectionSeconds: number | undefined,
@@ -75,10 +83,13 @@ export class TotemStatsReader {
     }
     this.#lastDelay = delay;
     this.#isFirstRead = false;
-    // These values change all the time, so they are not tracked.
-    const [rotationMs, tokenAgeMs] = await stats.getMany([
+    // These values change all the time, or must be read in order, so they are not tracked.
+    const [rotationMs, tokenAgeMs, operational, gather] = await stats.getMany([
       'stats.srp.mtt_rx_token',
       'stats.srp.time_since_token_last_received',
+      // In this order, a whole change between the two calls misleads for one read at most.
+      'stats.srp.operational_entered',
+      'stats.srp.gather_entered',
     ]);
     const totem = parseTotemStats([
       rotationMs,
@@ -90,6 +101,15 @@ export class TotemStatsReader {
         tokenAgeMs === undefined || failureDetectionSeconds === undefined
           ? undefined
           : this.#tokenWait.update(Number(tokenAgeMs), 1000 * failureDetectionSeconds),
+      isGathering:
+        operational === undefined ||
+        gather === undefined ||
+        failureDetectionSeconds === undefined
+          ? undefined
+          : this.#gather.update(
+              { operational: Number(operational), gather: Number(gather) },
+              1000 * failureDetectionSeconds,
+            ),
       recentTotemErrors: totem && this.#countRecentErrors(totem),
       lastSchedulingDelaySeconds: this.#lastDelay?.seconds,
     };

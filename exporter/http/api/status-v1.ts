@@ -1,4 +1,7 @@
-import { isUnableToFormCluster } from '../../corosync/membership.ts';
+import {
+  isChangingMembership,
+  isUnableToFormCluster,
+} from '../../corosync/membership.ts';
 import { countSpareVotes } from '../../corosync/votequorum.ts';
 import { sortBySeverity } from '../../health/severity.ts';
 import type { ClusterState } from '../../health/state.ts';
@@ -170,9 +173,9 @@ export function serializeStatusV1(
 }
 
 function serializeQuorum(state: ClusterState): QuorumJsonV1 {
-  const { quorum, votes, syncing } = state;
+  const { quorum, votes } = state;
   // During a membership change, Corosync still reports the previous members' quorum.
-  if (syncing || isUnableToFormCluster(state)) return {};
+  if (isChangingMembership(state) || isUnableToFormCluster(state)) return {};
   return {
     quorate: quorum?.quorate,
     votes: votes?.totalVotes,

@@ -357,3 +357,9 @@ test('a single knet link gets a hint, but no problem', () => {
   expect(findSingleLinkHint({ ...state, configuration })).toContain('only one link');
   expect(listProblems({ ...state, configuration })).toEqual([]);
 });
+
+test('the membership changes that a bad link causes do not hide that link', () => {
+  const state = buildMeasuredCluster(atNode(2, LOSSY), { isGathering: true });
+  expect(findProblems(state, 'CorosyncSyncStuck')).toHaveLength(1);
+  expect(listSummaries(state)).toEqual(['Link 1 of node2 is unstable']);
+});
