@@ -11,7 +11,7 @@ import { type Scenario, scenarios } from './golden/scenarios.ts';
 // compares everything that it serves, saves and sends. See golden/README.md.
 
 /** The release that applies where the releases differ. */
-const LATEST_RELEASE = '1.2.1';
+const LATEST_RELEASE = '1.2.2';
 /** The release that is being recorded, if any. */
 const recordedVersion = process.env.GOLDEN_RECORD;
 

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 /** The working tree, or a published version of this project. */
 export type Release =
   | 'current'
+  | '1.2.2'
   | '1.2.1'
   | '1.2.0'
   | '1.1.0'
@@ -34,6 +35,7 @@ interface ReleaseSource {
 }
 
 const SOURCES: Readonly<Record<Exclude<Release, 'current'>, ReleaseSource>> = {
+  '1.2.2': { commit: '271e25fa', helperDirectory: 'dist/helpers' },
   '1.2.1': { commit: '1a1ac349', helperDirectory: 'dist/helpers' },
   '1.2.0': { commit: '437ea639', helperDirectory: 'dist/helpers' },
   '1.1.0': { commit: 'e54335a0', helperDirectory: 'dist/helpers' },

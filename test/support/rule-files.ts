@@ -9,6 +9,10 @@ export const ruleFiles = ['config/alerts.yml'];
 /** The rules and the Alertmanager configuration that a release has shipped. */
 export const alertingFiles = {
   current: { rules: ruleFiles, alertmanager: 'config/alertmanager.yml' },
+  '1.2.2': {
+    rules: [`${RELEASED}/1.2.2/alerts.yml`],
+    alertmanager: `${RELEASED}/1.2.2/alertmanager.yml`,
+  },
   '1.2.0': {
     rules: [`${RELEASED}/1.2.0/alerts.yml`],
     alertmanager: `${RELEASED}/1.2.0/alertmanager.yml`,

@@ -8,13 +8,7 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [
-  {
-    reason: 'The next step in the report no longer ends maintenance, and so is shorter',
-    scenario: /^pacemaker\/failed$/,
-    path: /^metrics\.corosync_exporter_sent_bytes_total\{kind="(report|history)"\}$/,
-  },
-];
+const intendedChanges: readonly IntendedChange[] = [];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>

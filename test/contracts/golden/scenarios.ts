@@ -401,5 +401,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('1.1.0'),
   ...createUpgradeScenarios('1.2.0'),
   ...createUpgradeScenarios('1.2.1'),
+  ...createUpgradeScenarios('1.2.2'),
   ...Object.entries(lockScenarios),
 ];

@@ -15,6 +15,7 @@ const COMMITS = {
   '1.1.0': 'e54335a0',
   '1.2.0': '437ea639',
   '1.2.1': '1a1ac349',
+  '1.2.2': '271e25fa',
 } as const;
 
 /** A version from which operators upgrade to this one. */

@@ -113,7 +113,8 @@ const RELEASES: Readonly<
     | '1.0.2'
     | '1.1.0'
     | '1.2.0'
-    | '1.2.1',
+    | '1.2.1'
+    | '1.2.2',
     Expectations
   >
 > = {
@@ -176,6 +177,7 @@ const RELEASES: Readonly<
   '1.1.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
   '1.2.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
   '1.2.1': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
+  '1.2.2': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
 };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
