@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { anything, assert, property } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { PacemakerFailoverUnknown } from '../../exporter/collectors/pacemaker/checks/services.ts';
 import { parseAlertTimerFile } from '../../exporter/formats/timer-file.ts';
 import {
   dropProblemsBeyondAlertLimit,
@@ -381,4 +382,20 @@ describe('after a restart of the exporter', () => {
       );
     assert(property(anything(), anything(), yieldsNumbers), { seed: 62 });
   });
+});
+
+test('the gaps between predictions do not add up, but a prediction that keeps failing fires', () => {
+  const tracker = new AlertTracker();
+  const unknown = createProblem(
+    PacemakerFailoverUnknown,
+    { resource: 'web' },
+    { command: 'true' },
+  );
+  for (let crash = 0; crash < 200; crash++) {
+    expect(run(tracker, unknown, 10)).toEqual(['pending']);
+    run(tracker, 'passing', 10);
+  }
+  run(tracker, unknown, 1800);
+  run(tracker, 'unknown', 30);
+  expect(run(tracker, unknown, 1800).at(-1)).toBe('firing');
 });

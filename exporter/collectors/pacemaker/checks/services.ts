@@ -114,6 +114,8 @@ export const PacemakerFailoverUnknown = defineCheck({
   severity: 'unknown',
   pendingSeverity: 'info',
   forSeconds: HOUR_SECONDS,
+  // It fails after each change of the cluster until the next prediction, which must not add up.
+  pendingFlapWindowSeconds: 0,
   labels: ['resource'],
   concernsService: true,
   summary: 'Failover of {resource} is uncertain',
