@@ -282,7 +282,12 @@ export function describeSingleObstacle(
         fix: sh`crm_standby --node ${nodes[0]} --delete`,
       };
     case 'offline':
-      return readOnly(`${formatListWithIsOrAre(nodes)} offline`, SHOW_STATUS);
+      return detail
+        ? readOnly(
+            `${detail} runs Corosync, but has not joined Pacemaker`,
+            `${wrapCommandInSsh(detail, 'systemctl status pacemaker')}   # to start it, see the runbook "Start Corosync"`,
+          )
+        : readOnly(`${formatListWithIsOrAre(nodes)} offline`, SHOW_STATUS);
     case 'shutdown':
       return readOnly(`${formatListWithIsOrAre(nodes)} shutting down`, SHOW_STATUS);
     case 'unhealthy':

@@ -251,11 +251,18 @@ export function addStatusDetailsToObstacle(
   };
 }
 
-/** Returns the detail of an obstacle. For a failure, that is its result and the agent's exit reason. */
+/**
+ * Returns the detail of an obstacle. For a failure, that is its result and the agent's exit reason.
+ * For nodes that the scheduler takes for offline, it is the first one that runs Corosync.
+ */
 function findDetail(
   { kind, name = '', nodes = [], detail = '' }: ResourceObstacle,
   state: PacemakerState,
 ): string {
+  if (kind === 'offline')
+    return (
+      state.nodes.find((node) => node.pending && nodes.includes(node.name))?.name ?? ''
+    );
   if (kind !== 'failed' && kind !== 'refused') return detail;
   const failure = findLastFailure(state, name, nodes);
   if (failure || kind === 'failed') return failure?.reason ?? '';

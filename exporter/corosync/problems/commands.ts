@@ -16,4 +16,4 @@ export const SHOW_COROSYNC_LOG = 'journalctl -u corosync -n 30';
  * start with it. dlm and Pacemaker can fence the other nodes if this one has not rejoined.
  */
 export const SEE_START_RUNBOOK =
-  'For corosync-qdevice, dlm and Pacemaker, then see the runbook "Start Corosync"';
+  'This does not start Pacemaker, dlm or corosync-qdevice: see the runbook "Start Corosync"';

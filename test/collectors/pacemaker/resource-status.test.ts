@@ -123,3 +123,19 @@ test('a failed remote connection is named as such, and the next step is on the r
     });
   }
 });
+
+test.each([
+  [true, 'node2 runs Corosync, but has not joined Pacemaker'],
+  [false, 'node2 is offline'],
+])('if the node that a resource waits for has pending=%s, %s', (pending, text) => {
+  const base = buildPacemaker([buildResource('db', [])]);
+  const nodes = base.nodes.map((node) =>
+    node.name === 'node2' ? { ...node, pending, online: pending } : node,
+  );
+  const state = simulate(
+    { ...base, nodes },
+    'resource="db" kind="offline" name="node2" nodes="node2"',
+  );
+  const obstacle = findWhyResourceIsDown(getResource(state, 'db'), state);
+  expect(explainObstacleWithNextStep(obstacle).text).toBe(text);
+});
