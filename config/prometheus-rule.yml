@@ -816,6 +816,32 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodeunclean
 
+        - alert: PacemakerNotRunning
+          expr: max by (cluster, about, problem) (last_over_time(corosync_health_check{check="PacemakerNotRunning", state="firing"}[3m]))
+          labels:
+            severity: critical
+            component: pacemaker
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker is not running on any online node'
+            description: |-
+              Nothing starts, monitors or recovers the services, so all of them can be down.
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNotRunning', state=~'firing', cluster=%q}" (or $labels.cluster "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNotRunning', state=~'firing', cluster=%q}" (or $labels.cluster "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: Nothing starts, monitors or recovers the services, so all of them can be down.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNotRunning', state=~'firing', cluster=%q}" (or $labels.cluster "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernotrunning
+
         - alert: PacemakerRebootUnsafe
           expr: max by (cluster, variant, node, resource, about, problem) (last_over_time(corosync_health_check{check="PacemakerRebootUnsafe", state="firing"}[3m]))
           labels:
@@ -945,7 +971,8 @@ spec:
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourceduplicate
-
+    - name: corosync-checks-pacemaker-2
+      rules:
         - alert: PacemakerResourceFailing
           expr: max by (cluster, resource, node, about, problem) (last_over_time(corosync_health_check{check="PacemakerResourceFailing", state="firing"}[3m]))
           labels:
@@ -971,8 +998,7 @@ spec:
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcefailing
-    - name: corosync-checks-pacemaker-2
-      rules:
+
         - alert: PacemakerResourceRanTwice
           expr: max by (cluster, resource, about, problem) (last_over_time(corosync_health_check{check="PacemakerResourceRanTwice", state="firing"}[3m]))
           labels:
@@ -2793,7 +2819,7 @@ spec:
                 and on (cluster, instance) last_over_time(corosync_exporter_collector_success{collector="corosync"}[3m])
               )
             )
-            unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceRanTwice|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxPvestatdDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStandalone|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[6m])
+            unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerNotRunning|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceRanTwice|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxPvestatdDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStandalone|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[6m])
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.about }} {{ $labels.problem }}'
             description: |-

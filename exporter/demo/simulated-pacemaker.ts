@@ -27,6 +27,7 @@ export function simulatePacemakerStatusFiles(
 <nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs)}<bans>${isBanned ? BANS_XML : ''}</bans>
 </pacemaker-result>`,
       configuration: '',
+      savedCib: '',
       reasons: renderRebootProof(isBanned),
       losses: isBanned ? FAILOVER_BLOCKERS_XML : '',
     };

@@ -74,7 +74,7 @@ export function evaluateChecks(state: ClusterSnapshot): HealthCheckResults {
 
   const isInhibited = createIsInhibitedPredicate(failing);
   const override = (problem: Problem) =>
-    applyAlertDelayOverrides(problem, state.settings.overrides);
+    applyAlertDelayOverrides(problem, state.settings.overrides, failing);
   const reported = failing.filter((problem) => !isInhibited(problem));
   const attributed = attributeToAbsentNodes(reported, state, manager);
   const overridden = extendAlertDelaysDuringPlannedWork(

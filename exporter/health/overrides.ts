@@ -29,15 +29,16 @@ const MUTED = 'muted in exporter.yml';
  * Applies the matching alert delay from exporter.yml to a problem. An entry for one node or
  * resource wins over a general one, and an entry by check ID over one in the wording of
  * release 0.6.0. A muted problem becomes informational: it remains on the status page, and
- * still blocks reboots.
+ * still blocks reboots. `failing` are the other problems, whose mute this one can inherit.
  */
 export function applyAlertDelayOverrides(
   problem: Problem,
   overrides: readonly AlertDelayOverride[],
+  failing: readonly Problem[] = [],
 ): Problem {
   if (overrides.length === 0) return problem;
-  const matching = overrides.filter(({ selector }) => matches(selector, problem));
-  const [override] = matching.sort((a, b) => getSpecificity(b) - getSpecificity(a));
+  const override =
+    findOverride(problem, overrides) ?? findInheritedMute(problem, overrides, failing);
   if (override === undefined) return problem;
   const { forSeconds } = override;
   if (forSeconds !== Infinity) {
@@ -49,6 +50,25 @@ export function applyAlertDelayOverrides(
   }
   const cause = problem.cause ? `${problem.cause} (${MUTED})` : MUTED;
   return { ...problem, forSeconds, severity: 'info', cause };
+}
+
+const findOverride = (
+  problem: Problem,
+  overrides: readonly AlertDelayOverride[],
+): AlertDelayOverride | undefined =>
+  overrides
+    .filter(({ selector }) => matches(selector, problem))
+    .sort((a, b) => getSpecificity(b) - getSpecificity(a))[0];
+
+function findInheritedMute(
+  { check }: Problem,
+  overrides: readonly AlertDelayOverride[],
+  failing: readonly Problem[],
+): AlertDelayOverride | undefined {
+  if (check.isMutedWith === undefined) return undefined;
+  const source = failing.find((each) => each.check.id === check.isMutedWith);
+  const override = source && findOverride(source, overrides);
+  return override?.forSeconds === Infinity ? override : undefined;
 }
 
 function matches(selector: AlertDelayOverride['selector'], problem: Problem): boolean {

@@ -57,6 +57,11 @@ export interface CheckDefinition<Label extends string = string> {
   readonly forSecondsDuringPlannedWork?: number;
   /** A check that hides this one. When its firing alert ends, this one skips its default delay. */
   readonly takesOverFrom?: string;
+  /**
+   * An older check that fails together with this one. If exporter.yml mutes that problem, and has
+   * no entry for this one, this one is muted too.
+   */
+  readonly isMutedWith?: string;
   /** The check reports that a node is out of service, usually on purpose. */
   readonly isPlannedWork?: boolean;
   /**

@@ -19,6 +19,7 @@ from .limits import MAX_PROCESS_MIB, limit_memory
 from .liveness import PacemakerDaemons, SbdWatchers
 from .prediction import Predictor
 from .refresh import RefreshSocket
+from .saved_cib import SavedCibPublisher
 from .sbd_config import SbdTimeoutPublisher
 from .status import StatusPublisher
 from .stop_signals import catch_stop_signals
@@ -35,6 +36,7 @@ class MainLoop:
         self.daemons = PacemakerDaemons()
         self.sbd = SbdWatchers()
         self.sbd_timeouts = SbdTimeoutPublisher()
+        self.saved_cib = SavedCibPublisher()
         self.status = StatusPublisher()
         self.crm_mon = CrmMonStream()
         self.refresh = RefreshSocket()
@@ -79,6 +81,7 @@ class MainLoop:
         # The directory can be full, and a daemon can exit at any time.
         with suppress(OSError):
             self.sbd_timeouts.update()
+            self.saved_cib.update(has_status=bool(self.status.inputs))
             device_lines = self.sbd.check_devices()
             if self.daemons.are_responsive():
                 self.confirm_liveness('\n'.join([self.daemons.controller_pid, *device_lines, '']))

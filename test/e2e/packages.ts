@@ -13,6 +13,7 @@ import { testNpmPackage } from './packages/npm.ts';
 import { testRollingUpgrade } from './packages/rolling-upgrade.ts';
 import { testRpm } from './packages/rpm.ts';
 import { testRunbooks } from './packages/runbooks.ts';
+import { testStoppedPacemaker } from './packages/stopped-pacemaker.ts';
 import { testWatchdog } from './packages/watchdog.ts';
 
 const parts: Readonly<Record<string, () => Promise<void>>> = {
@@ -46,6 +47,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-1.2.0-trixie': () => testRollingUpgrade('trixie', '1.2.0'),
   'upgrade-1.2.1-bookworm': () => testRollingUpgrade('bookworm', '1.2.1'),
   'upgrade-1.2.1-trixie': () => testRollingUpgrade('trixie', '1.2.1'),
+  'upgrade-1.2.2-bookworm': () => testRollingUpgrade('bookworm', '1.2.2'),
+  'upgrade-1.2.2-trixie': () => testRollingUpgrade('trixie', '1.2.2'),
   'changing-cluster': testChangingCluster,
   'bug-report': testBugReport,
   runbooks: testRunbooks,
@@ -53,6 +56,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   ansible: () => testAnsibleRole('bookworm'),
   'helpers-bookworm': () => testHelperRestarts('bookworm'),
   'helpers-trixie': () => testHelperRestarts('trixie'),
+  'stopped-pacemaker-bookworm': () => testStoppedPacemaker('bookworm'),
+  'stopped-pacemaker-trixie': () => testStoppedPacemaker('trixie'),
   image: testImage,
 };
 

@@ -2,6 +2,7 @@
 // Prints which notifications an operator receives, and when, with real clusters, a real
 // Prometheus and three real Alertmanagers. notifications/properties.ts lists what must hold.
 import { buildRelease } from '../lab/releases.ts';
+import { coldStartScenarios } from './notifications/cold-starts.ts';
 import { compatibilityScenarios } from './notifications/compatibility.ts';
 import { failingDispatchScenarios } from './notifications/failing-dispatch.ts';
 import { monitoringFaultScenarios } from './notifications/monitoring-faults.ts';
@@ -15,6 +16,7 @@ import { exitWithSummary, parseRunOptions, runScenarios } from './scheduler.ts';
 const options = parseRunOptions();
 const scenarios = [
   ...outageScenarios,
+  ...coldStartScenarios,
   ...watchdogScenarios,
   ...shortLossScenarios,
   ...monitoringFaultScenarios,

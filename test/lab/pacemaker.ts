@@ -25,6 +25,10 @@ const START_SCRIPT = `
   if [ -e /proc/sysrq-trigger ]; then mount --bind /dev/null /proc/sysrq-trigger; fi
   exec setpriv --bounding-set -sys_boot -- pacemakerd -f`;
 
+/** Returns the directory with the state and the logs of a node's Pacemaker. */
+export const getPacemakerDirectory = (lab: Lab, nodeid: number): string =>
+  join(lab.directory, lab.node(nodeid).name, 'pacemaker');
+
 /** A real Pacemaker on one node of a lab. */
 export class Pacemaker {
   readonly #lab: Lab;
@@ -35,7 +39,7 @@ export class Pacemaker {
   constructor(lab: Lab, nodeid: number, cib?: string) {
     this.#lab = lab;
     this.#nodeid = nodeid;
-    const directory = join(lab.directory, lab.node(nodeid).name, 'pacemaker');
+    const directory = getPacemakerDirectory(lab, nodeid);
     const cibFile = join(directory, 'lib', 'cib', 'cib.xml');
     mkdirSync(dirname(cibFile), { recursive: true });
     if (cib !== undefined && !existsSync(cibFile)) writeFileSync(cibFile, cib);

@@ -1,8 +1,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import type { Lab } from './lab.ts';
 import { listNamespaceProcesses } from './network.ts';
-import { Pacemaker } from './pacemaker.ts';
+import { getPacemakerDirectory, Pacemaker } from './pacemaker.ts';
 import { pollUntil, readProcFile } from './processes.ts';
 import { currentBuild } from './releases.ts';
 
@@ -83,7 +84,20 @@ export async function startPacemakerHelper(
     timeout 5 corosync-cmapctl -s uidgid.gid.65534 u8 1`,
   ]);
   const credentials = ['--reuid=hacluster', '--regid=nogroup', '--groups=haclient'];
-  const [command = '', ...args] = [...prefix, 'setpriv', ...credentials, script];
+  // As on a real node, the helper sees the CIB that its Pacemaker has saved.
+  const mountCib = [
+    'sh',
+    '-c',
+    'mkdir -p "$0" && mount --bind "$0" /var/lib/pacemaker && exec "$@"',
+    join(getPacemakerDirectory(lab, nodeid), 'lib'),
+  ];
+  const [command = '', ...args] = [
+    ...mountCib,
+    ...prefix,
+    'setpriv',
+    ...credentials,
+    script,
+  ];
   return lab.spawn(nodeid, command, args, { stdio: 'ignore' });
 }
 

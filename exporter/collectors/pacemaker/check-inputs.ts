@@ -1,4 +1,8 @@
 import type { CheckInputReaders } from '../../corosync/check-inputs.ts';
+import {
+  findNodesInGroup,
+  PACEMAKER_CONTROLLER_GROUP,
+} from '../../corosync/cpg-groups.ts';
 import { type CheckInput, NOT_APPLICABLE } from '../../model/check-finder.ts';
 import {
   createComponentCheckInputs,
@@ -54,6 +58,15 @@ export const pacemakerCheckInputs: CheckInputReaders<
   ...createComponentCheckInputs(
     ({ pacemaker }: CorosyncStateWithPacemaker) => pacemaker,
   ),
+  noController: (cluster) => {
+    const { pacemaker, groups, configuration } = cluster;
+    if (
+      pacemaker.status ||
+      findNodesInGroup(cluster, PACEMAKER_CONTROLLER_GROUP).length > 0
+    )
+      return NOT_APPLICABLE;
+    return groups && configuration && true;
+  },
   simulation: ({ pacemaker }) =>
     deriveFromStatus(pacemaker, (state) => !state.isSimulationPending || undefined),
   currentHelper: ({ pacemaker }) =>

@@ -21,6 +21,7 @@ export const pacemakerChecks: readonly CheckDefinition[] = [
   sbd.PacemakerSbdMissing,
   sbd.PacemakerSbdCannotFence,
   sbd.PacemakerSbdDeviceDown,
+  monitoring.PacemakerNotRunning,
   monitoring.PacemakerDown,
   monitoring.PacemakerHelperMissing,
   monitoring.PacemakerHelperOutdated,

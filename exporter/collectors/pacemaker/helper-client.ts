@@ -27,9 +27,10 @@ const REFRESH_TIMEOUT_MS = 4_000;
  * - `configuration`: the CIB's configuration section, without secrets.
  * - `reasons`: why resources do not run, and the other findings of the simulation.
  * - `losses`: why resources could not fail over if the local node failed now.
+ * - `savedCib`: whether the CIB on disk asks for a service to run.
  */
 export type PacemakerStatusFileReader = (
-  name: 'status' | 'configuration' | 'reasons' | 'losses',
+  name: 'status' | 'configuration' | 'reasons' | 'losses' | 'savedCib',
 ) => StatusFileWithLiveness | undefined;
 
 /**
@@ -73,6 +74,7 @@ export function createStatusFileReader(
     configuration: open('configuration.xml'),
     reasons: open('reasons.xml'),
     losses: open('losses.xml'),
+    savedCib: open('saved-cib.xml'),
   };
   const readLiveness = open('alive');
   const parseChangedLiveness = memoizeLast(parseLiveness);

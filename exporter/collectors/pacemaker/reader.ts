@@ -19,6 +19,7 @@ import {
 } from './helper-client.ts';
 import { Cib } from './parse/cib.ts';
 import { parsePacemakerStatus } from './parse/crm-mon.ts';
+import { parseSavedServices } from './parse/settings.ts';
 import {
   describeExceededSimulationLimit,
   parseSimulatedObstacles,
@@ -124,6 +125,9 @@ export class PacemakerStatusReader
         pacemaker: reading,
         sbd: isCurrent ? status.sbd : undefined,
         ...(hasState && this.#readSettings()),
+        ...(reading.noStatusReason === 'silent' && {
+          savedServices: parseSavedServices(this.#readFile('savedCib')?.text),
+        }),
       },
       ...(hasState && this.#readPrediction(status, state, corosync)),
     };

@@ -17,6 +17,8 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
   readonly crmVerifyErrors?: readonly string[] | undefined;
   /** The settings of sbd on this node. Undefined with a pacemaker-status before 0.7.0. */
   readonly sbdTimeouts?: SbdFileTimeouts | undefined;
+  /** Defined only while Pacemaker gives no status, and with a pacemaker-status since 1.3.0. */
+  readonly savedServices?: SavedServices | undefined;
   readonly settings?: {
     /** Whether the setting `pacemaker.attributes` is set. */
     readonly selectsAttributes?: boolean;
@@ -460,3 +462,9 @@ export interface LocationBan {
   /** The resource may run on the node, but may not be promoted there. */
   readonly promotedOnly?: boolean;
 }
+
+/**
+ * Whether the CIB on this node's disk asks for a service to run. `unreadable` means that the file
+ * exists, but is damaged, inaccessible or too large.
+ */
+export type SavedServices = 'wanted' | 'none' | 'unreadable';

@@ -32,6 +32,6 @@ test('the manual has the shipped route for the quorum alerts', () => {
 test('only an alert about a whole cluster, a node or its Pacemaker inhibits others', () => {
   for (const { source_matchers } of inhibit_rules)
     expect(source_matchers.join()).toMatch(
-      /^alertname=~?"(\|?(CorosyncQuorumLost|CorosyncSilent|CorosyncNodeMissing|PacemakerDown))+"$/,
+      /^alertname=~?"(\|?(CorosyncQuorumLost|CorosyncSilent|CorosyncNodeMissing|PacemakerNotRunning|PacemakerDown))+"$/,
     );
 });

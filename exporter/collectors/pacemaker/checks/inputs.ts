@@ -7,6 +7,8 @@ import type { CorosyncStateWithPacemaker, PacemakerState } from '../state.ts';
 
 /** The inputs that a Pacemaker check can declare, besides the common ones. */
 export interface DerivedInputs extends ComponentCheckInputs<PacemakerState> {
+  /** No member of the partition runs Pacemaker's controller. */
+  readonly noController: CheckInput<true>;
   /** pacemaker-status has simulated the current status. */
   readonly simulation: CheckInput<true>;
   /** pacemaker-status is not older than the exporter. */

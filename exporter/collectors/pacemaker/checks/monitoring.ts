@@ -14,6 +14,36 @@ import type { PacemakerCheckInputs } from './inputs.ts';
 
 const { defineCheck } = createCheckDefiners<PacemakerCheckInputs>();
 
+/** Fails when services are configured, but Pacemaker runs on no node of the quorate partition. */
+export const PacemakerNotRunning = defineCheck({
+  id: 'PacemakerNotRunning',
+  severity: 'critical',
+  pendingSeverity: 'warning',
+  // It must fire while Prometheus still holds CorosyncDown, which it does for three minutes.
+  forSeconds: 2 * MINUTE_SECONDS,
+  labels: [],
+  summary: 'Pacemaker is not running on any online node',
+  impact:
+    'Nothing starts, monitors or recovers the services, so all of them can be down.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  isMutedWith: 'PacemakerDown',
+  needs: ['mayBeInstalled', 'noController', 'savedServices'],
+  *find({ savedServices }, check) {
+    if (savedServices === 'none') return;
+    const cib =
+      savedServices === 'wanted' ? 'has enabled resources' : 'could not be read';
+    yield createProblem(
+      check,
+      {},
+      {
+        cause: `Corosync is running, but Pacemaker is stopped or cannot start. The CIB on disk ${cib}`,
+        command:
+          'systemctl status pacemaker   # to start Pacemaker on all nodes, see the runbook "Start Corosync"',
+      },
+    );
+  },
+});
+
 /** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
 export const PacemakerDown = defineCheck({
   id: 'PacemakerDown',

@@ -2,6 +2,7 @@ import { isFenceDevice } from '../resource-status.ts';
 import type {
   CibFencingTimeouts,
   PacemakerResource,
+  SavedServices,
   SbdFileTimeouts,
 } from '../state.ts';
 import type { Cib } from './cib.ts';
@@ -36,6 +37,13 @@ export function parseSbdFileTimeouts(
     startDelaySeconds:
       (delay !== '1' && parsePacemakerDurationSeconds(delay)) || undefined,
   };
+}
+
+/** Parses the file saved-cib.xml of pacemaker-status. Undefined if it has no result. */
+export function parseSavedServices(xml: string | undefined): SavedServices | undefined {
+  const root = parseXml(xml ?? '').find(({ tagName }) => tagName === 'saved-cib');
+  const known: readonly SavedServices[] = ['wanted', 'none', 'unreadable'];
+  return known.find((each) => each === root?.attributes.services);
 }
 
 /** Reads the fencing timeouts from the CIB. `status` is the root element of crm_mon's output. */

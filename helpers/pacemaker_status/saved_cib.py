@@ -1,0 +1,110 @@
+"""Publishes in saved-cib.xml whether the CIB on disk asks for a service to run, while Pacemaker gives no status."""
+import os
+from typing import Dict, Optional, Tuple
+from xml.etree.ElementTree import Element, ParseError, fromstring
+
+from .cib import is_false, is_true
+from .failure_log import log_failure, log_recovery
+from .limits import MAX_PREDICTION_CIB_MIB, MIB
+from .system import publish_file
+
+SAVED_CIB_PATH = '/var/lib/pacemaker/cib/cib.xml'
+
+
+class SavedCib:
+    """The configuration that Pacemaker would start with."""
+
+    def __init__(self, root: Element) -> None:
+        self.root = root
+        self.referable = {
+            each.get('id', ''): each
+            for each in root.iterfind('.//*[@id]')
+            if each.tag in ('template', 'meta_attributes', 'instance_attributes', 'nvpair')
+        }
+
+    def wants_services(self) -> bool:
+        """Returns whether Pacemaker would start a resource other than a fence device, if it had a node for it."""
+        options = self.read_attributes(self.root, 'configuration/crm_config/cluster_property_set')
+        if is_true(options.get('maintenance-mode', '')) or is_true(options.get('stop-all-resources', '')):
+            return False
+        nodes = [each for each in self.root.iterfind('configuration/nodes/node') if each.get('type') != 'remote']
+        node_attributes = [self.read_attributes(each, 'instance_attributes') for each in nodes]
+        if nodes and all(is_true(each.get('maintenance', '')) for each in node_attributes):
+            return False
+        defaults = self.read_attributes(self.root, 'configuration/rsc_defaults/meta_attributes')
+        return any(self.is_wanted(each, defaults) for each in self.root.iterfind('configuration/resources/*'))
+
+    def is_wanted(self, resource: Element, inherited: Dict[str, str]) -> bool:
+        """Returns whether an element is, or contains, a service that is enabled and managed."""
+        template = self.referable.get(resource.get('template', ''), resource)
+        meta = dict(inherited)
+        for source in (template, resource):
+            meta.update(self.read_attributes(source, 'meta_attributes'))
+        if resource.tag in ('group', 'clone', 'master'):
+            return any(self.is_wanted(child, meta) for child in resource)
+        return (
+            resource.tag in ('primitive', 'bundle')
+            and template.get('class') != 'stonith'
+            and meta.get('target-role', '').lower() != 'stopped'
+            and not is_false(meta.get('is-managed', ''))
+            and not is_true(meta.get('maintenance', ''))
+        )
+
+    def read_attributes(self, parent: Element, path: str) -> Dict[str, str]:
+        """Returns the values in the attribute sets at a path. A set with a rule is skipped, because it may not apply."""
+        values: Dict[str, str] = {}
+        for attribute_set in map(self.resolve, parent.iterfind(path)):
+            if attribute_set.find('rule') is None:
+                for pair in map(self.resolve, attribute_set.iterfind('nvpair')):
+                    values.setdefault(pair.get('name', ''), pair.get('value', ''))
+        return values
+
+    def resolve(self, element: Element) -> Element:
+        """Returns the element that an `id-ref` refers to, or else the element itself."""
+        return self.referable.get(element.get('id-ref', ''), element)
+
+
+def classify_saved_cib() -> str:
+    """Reads the CIB on disk, and returns the attribute `services` of saved-cib.xml."""
+    try:
+        if os.path.getsize(SAVED_CIB_PATH) > MAX_PREDICTION_CIB_MIB * MIB:
+            raise OSError(f'it is larger than {MAX_PREDICTION_CIB_MIB} MiB')
+        with open(SAVED_CIB_PATH, 'rb') as file:
+            is_wanted = SavedCib(fromstring(file.read())).wants_services()
+    # An unknown encoding raises LookupError or ValueError. The parser's messages can quote the file.
+    except (OSError, ParseError, LookupError, ValueError, RecursionError) as error:
+        log_failure('read the CIB on disk', error if isinstance(error, OSError) else 'it is malformed')
+        return 'unreadable'
+    log_recovery('read the CIB on disk')
+    return 'wanted' if is_wanted else 'none'
+
+
+class SavedCibPublisher:
+    """Keeps saved-cib.xml in line with the CIB on disk, and reads each version of that CIB at most once."""
+
+    def __init__(self) -> None:
+        self.file_version: Optional[Tuple[int, ...]] = None
+        self.services = ''
+        self.published: Optional[str] = None
+
+    def update(self, has_status: bool) -> None:
+        """Writes the file if its content has changed. It is empty while Pacemaker gives a status."""
+        services = '' if has_status else self.read_if_changed()
+        if services != self.published:
+            publish_file('saved-cib.xml', f'<saved-cib services="{services}" />\n'.encode() if services else b'')
+            self.published = services
+
+    def read_if_changed(self) -> str:
+        """Returns the attribute `services`. It is empty if not even the existence of the CIB is known."""
+        try:
+            stat = os.stat(SAVED_CIB_PATH)
+        except FileNotFoundError:
+            return 'none'
+        except OSError as error:
+            log_failure('read the CIB on disk', error)
+            self.file_version = None
+            return ''
+        version = (stat.st_ino, stat.st_size, stat.st_ctime_ns)
+        if version != self.file_version:
+            self.file_version, self.services = version, classify_saved_cib()
+        return self.services
