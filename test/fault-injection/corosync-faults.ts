@@ -11,6 +11,7 @@ import {
   restartExporters,
   startExporters,
 } from './actions.ts';
+import { blockedByPacketLoss } from './blocked-cluster.ts';
 import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
@@ -232,6 +233,7 @@ export const corosyncFaults = {
       await bootNodes(site, 2);
     },
   },
+  blockedByPacketLoss,
   linkDown: {
     name: 'one of two links of a node is down',
     requiredAlerts: ['CorosyncLinkDown node2'],

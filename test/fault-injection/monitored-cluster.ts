@@ -7,7 +7,7 @@ import {
   type ClusterStackOptions,
   startClusterStack,
 } from '../lab/cluster-stack.ts';
-import { useTransport } from '../lab/corosync-conf.ts';
+import { useTokenTimeout, useTransport } from '../lab/corosync-conf.ts';
 import { EXPORTER_PATH, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { type CommandResult, pollUntil } from '../lab/processes.ts';
@@ -20,7 +20,7 @@ import type { Fault } from './fault.ts';
 /** Describes a cluster and its Prometheus. */
 export interface ClusterSetup
   extends ClusterStackOptions,
-    Pick<Fault, 'overrides' | 'prepare'> {
+    Pick<Fault, 'links' | 'tokenMs' | 'overrides' | 'prepare'> {
   /** The default is three, or two with a quorum device. */
   readonly nodes?: number;
   /** The interval of our job and of `global`. The default is the shipped one. */
@@ -52,7 +52,8 @@ export async function withMonitoredCluster<T>(
   const { qdevice, overrides, transport, intervalSeconds, rules = 'current' } = setup;
   const lab = await Lab.up({
     nodes: setup.nodes ?? (qdevice ? 2 : 3),
-    links: transport ? 1 : 2,
+    links: setup.links ?? (transport ? 1 : 2),
+    ...(setup.tokenMs && { configure: useTokenTimeout(setup.tokenMs) }),
     ...(transport && { configure: useTransport(transport) }),
     ...(qdevice && { configure: addQdevice }),
   });

@@ -43,3 +43,9 @@ export const useTransport =
   (transport: 'knet' | 'udp' | 'udpu') =>
   (text: string): string =>
     text.replace('transport: knet', `transport: ${transport}`);
+
+/** Returns an edit of corosync.conf that sets the token timeout. */
+export const useTokenTimeout =
+  (timeoutMs: number) =>
+  (text: string): string =>
+    text.replace('version: 2', `$&\n  token: ${timeoutMs}`);

@@ -1,0 +1,36 @@
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import type { Lab } from './lab.ts';
+import { pollUntil } from './processes.ts';
+
+const CLIENT = fileURLToPath(new URL('cpg-client.py', import.meta.url));
+const DEADLINE_SECONDS = 5;
+
+/**
+ * Starts an independent CPG client on every node. Returns a function that measures the share of
+ * the seconds since then in which no client's message has reached a majority within five seconds.
+ */
+export async function startCpgClients(lab: Lab): Promise<() => number> {
+  const receiverCounts = new Map<string, number>();
+  const servedSeconds = new Set<number>();
+  for (const { nodeid } of lab.nodes) {
+    const { stdout } = lab.spawn(nodeid, 'python3', [CLIENT, `${DEADLINE_SECONDS}`]);
+    createInterface(stdout as Readable).on('line', (message) => {
+      const count = (receiverCounts.get(message) ?? 0) + 1;
+      receiverCounts.set(message, count);
+      if (2 * count > lab.nodes.length)
+        servedSeconds.add(Number(message.split(' ')[1]));
+    });
+  }
+  if (!(await pollUntil(() => servedSeconds.size >= 3, 60_000)))
+    throw new Error('The CPG clients get no messages through');
+  const start = Math.ceil(Date.now() / 1000);
+  return () => {
+    const end = Math.floor(Date.now() / 1000) - DEADLINE_SECONDS;
+    const served = [...servedSeconds].filter(
+      (second) => second >= start && second < end,
+    );
+    return 1 - served.length / (end - start);
+  };
+}
