@@ -2,6 +2,7 @@
 // the container image: npm run test:packages [-- PART...]
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 import { execFileSync } from 'node:child_process';
+import { testAddressChange } from './packages/address-change.ts';
 import { testAnsibleRole } from './packages/ansible-role.ts';
 import { testBugReport } from './packages/bug-report.ts';
 import { testChangingCluster } from './packages/changing-cluster.ts';
@@ -52,6 +53,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'changing-cluster': testChangingCluster,
   'bug-report': testBugReport,
   runbooks: testRunbooks,
+  'address-change': testAddressChange,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
   'helpers-bookworm': () => testHelperRestarts('bookworm'),

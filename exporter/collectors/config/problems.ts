@@ -35,7 +35,7 @@ export function explainRejectedReload(
   if (first === undefined)
     return {
       cause: 'Corosync could not read or apply the file',
-      command: 'journalctl -u corosync -n 20',
+      command: 'journalctl -u corosync -p err -n 20',
     };
   const more =
     others.length > 0 ? `, and ${others.length} more of the old addresses` : '';

@@ -198,7 +198,7 @@ test('a rejected file blocks the reboot, but raises no second alert and suggests
     {
       forSeconds: Infinity,
       blocksRebootOf: ['node1'],
-      command: 'journalctl -u corosync -n 20',
+      command: 'journalctl -u corosync -p err -n 20',
     },
   ]);
 });
