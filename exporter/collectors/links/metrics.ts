@@ -105,7 +105,7 @@ export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [
   {
     name: 'corosync_scheduling_pauses_total',
     type: 'counter',
-    help: 'Number of times that Corosync was not scheduled in time since the exporter started.',
+    help: 'Number of times that Corosync was not scheduled in time since the exporter started, counting several pauses between two reads as one.',
     read: (state) => state.schedulingDelayCount,
   },
   {

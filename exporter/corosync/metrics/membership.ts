@@ -87,7 +87,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
   {
     name: 'corosync_membership_node_losses_total',
     type: 'counter',
-    help: 'Number of times that the node left without a clean shutdown of Corosync.',
+    help: 'Number of times that the node left without a clean shutdown of Corosync, not counting a crash of Corosync that cost the other nodes their quorum.',
     labelNames: ['node_id', 'node'],
     read: (state) =>
       listCurrentStats(state).map(({ node, failures }) => [
