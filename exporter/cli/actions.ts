@@ -51,15 +51,16 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
   async 'config.check'(config) {
     const { ReloadingWebConfig } = await import('../config/reloading-web-config.ts');
     const { status } = await ReloadingWebConfig.open(config['web.config.file']);
-    console.log(`The configuration is valid\n${status.access}`);
+    const lines = ['The configuration is valid', status.access];
     if (namesNodesOrResources(config))
-      console.log(
+      lines.push(
         'The node and resource names in the settings can only be verified against the running cluster. Run: corosync-exporter doctor',
       );
+    printAndExit(`${lines.join('\n')}\n`, 0);
   },
   help: async (_, { command }) =>
-    console.log(command ? formatCommandHelp(command) : formatProgramHelp()),
-  version: async () => console.log(`corosync-exporter ${version}`),
+    printAndExit(`${command ? formatCommandHelp(command) : formatProgramHelp()}\n`, 0),
+  version: async () => printAndExit(`corosync-exporter ${version}\n`, 0),
 };
 
 async function obtainRebootAnswer(

@@ -134,7 +134,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     ],
     exitStatuses: {
       0: 'The status was printed, even if the cluster is unhealthy. Use check to test its health',
-      1: 'This user may access neither the exporter nor Corosync',
+      1: 'This user may access neither the exporter nor Corosync, or the output cannot be written',
       2: INVALID_USAGE_OR_LIBRARY,
     },
   },
@@ -164,7 +164,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     ],
     exitStatuses: {
       0: 'The history was printed, even if it is empty',
-      1: 'The exporter cannot be reached',
+      1: 'The exporter cannot be reached, or the output cannot be written',
       2: INVALID_USAGE,
     },
   },
@@ -196,7 +196,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       0: 'OK',
       1: 'WARNING',
       2: 'CRITICAL',
-      3: 'UNKNOWN, also for an unknown node, or invalid arguments or configuration',
+      3: 'UNKNOWN, also for an unknown node, invalid arguments or configuration, or output that cannot be written',
     },
   },
   'may-reboot': {
@@ -231,7 +231,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     ],
     exitStatuses: {
       0: 'The node may reboot, or the lock was released',
-      1: 'Refused, or the exporter cannot be reached',
+      1: 'The request was refused, the exporter cannot be reached, or the output cannot be written',
       2: INVALID_USAGE,
     },
   },
@@ -249,7 +249,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     ],
     exitStatuses: {
       0: 'The exporter can work on this node',
-      1: 'A test failed, or a link is down',
+      1: 'A test failed, a link is down, or the output cannot be written',
       2: INVALID_USAGE_OR_LIBRARY,
     },
   },

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
 import { exitImmediately } from '../../src/libc.ts';
 
@@ -97,14 +99,37 @@ export const escapeControlCharactersInJson = <Json>(json: Json): Json =>
 export const formatJsonLine = (value: object): string =>
   `${escapeControlCharacters(JSON.stringify(value))}\n`;
 
-/** Writes text to stdout, and exits once all of it has been written, even to a slow pipe. */
-export function printAndExit(text: string, status: number): void {
-  process.stdout.write(text, () => exitImmediately(status));
+/** The errors of a write whose reader has left early, as `head` does. */
+const CLOSED_PIPE_CODES: readonly unknown[] = ['EPIPE', 'ECONNRESET'];
+
+/**
+ * Writes text to stdout, and exits once all of it has been written, even to a slow pipe. If the
+ * text is lost, as on a full disk, it says so on stderr and exits with `writeErrorStatus`.
+ */
+export function printAndExit(text: string, status: number, writeErrorStatus = 1): void {
+  writeToStdout(text).then(
+    () => exitImmediately(status),
+    ({ code, message }: NodeJS.ErrnoException) => {
+      if (CLOSED_PIPE_CODES.includes(code)) exitImmediately(status);
+      else printErrorAndExit(`cannot write the output (${message})`, writeErrorStatus);
+    },
+  );
 }
 
-/** Writes a message to stderr, and exits with status 1. */
-export function printErrorAndExit(message: string): void {
+async function writeToStdout(text: string): Promise<void> {
+  const { fd } = process.stdout;
+  const isPipeOrTerminal = process.stdout instanceof Socket;
+  // For a file, process.stdout reports success even if only the first part has fit on the disk.
+  if (!isPipeOrTerminal) return writeFileSync(fd, Buffer.from(text));
+  return new Promise((resolve, reject) => {
+    process.stdout.on('error', reject);
+    process.stdout.write(text, (error) => (error ? reject(error) : resolve()));
+  });
+}
+
+/** Writes a message to stderr, and exits with a failing status. */
+export function printErrorAndExit(message: string, status = 1): void {
   process.stderr.write(`corosync-exporter: ${escapeControlCharacters(message)}\n`, () =>
-    exitImmediately(1),
+    exitImmediately(status),
   );
 }

@@ -11,6 +11,7 @@ import type { CheckJsonV1 } from './json-v1.ts';
  * read the cluster directly instead, within the 10 s timeout of NRPE.
  */
 const CHECK_REQUEST_TIMEOUT_MS = 4_000;
+const UNKNOWN_EXIT_STATUS = 3;
 
 /**
  * Runs the `check` command. It asks the running exporter, which has the alert timers, the
@@ -42,6 +43,7 @@ export async function runCheckCommand(
 }
 
 function printResultAndExit(result: NagiosCheckResult | CheckJsonV1): void {
-  if ('output' in result) printAndExit(`${result.output}\n`, result.status);
-  else printAndExit(formatJsonLine(result), result.exitStatus);
+  if ('output' in result)
+    printAndExit(`${result.output}\n`, result.status, UNKNOWN_EXIT_STATUS);
+  else printAndExit(formatJsonLine(result), result.exitStatus, UNKNOWN_EXIT_STATUS);
 }
