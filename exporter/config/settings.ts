@@ -242,10 +242,11 @@ function parseChoice<Choice extends string>(
 
 /**
  * Parses the value of a setting as a regular expression. An empty pattern returns undefined,
- * which disables the setting instead of matching everything.
+ * which disables the setting instead of matching everything. So does `false`, with which the
+ * operator turns off the settings beside it.
  */
 function parseRegExp(text: string): RegExp | undefined {
-  if (text === '') return undefined;
+  if (text === '' || text === 'false') return undefined;
   try {
     // grep and Markdown tables write an alternation as "\|". No name contains a real "|".
     return new RegExp(text.replaceAll('\\|', '|'));

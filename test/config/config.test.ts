@@ -42,6 +42,15 @@ describe('exporter.yml', () => {
     expect(await read('---\n#cpg:\n#  join: false\n')).toEqual(await readConfig({}));
   });
 
+  test.each(['collector.stats', 'pacemaker.attributes'] as const)(
+    'false turns %s off, in the file and as a flag',
+    async (name) => {
+      expect(await read(`${name}: false`)).toEqual(defaults);
+      expect((await read(`${name}: (false)`))[name]?.test('is_false')).toBe(true);
+      expect(await readConfig({ [name]: 'false' }, file)).toEqual(defaults);
+    },
+  );
+
   test('an empty flag disables a pattern from the file', async () => {
     writeFileSync(file, 'collector.stats: knet');
     expect(await readConfig({ 'collector.stats': '' }, file)).toEqual(defaults);
