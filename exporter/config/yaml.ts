@@ -62,6 +62,8 @@ export function parseYamlSettings(file: string, text: string): YamlSetting[] {
   // An empty document that starts with `---` has a null scalar as its contents.
   if (contents === null || (isScalar(contents) && contents.value === null)) return [];
   if (!isMap(contents)) throw new ConfigError(`${file}:1: write "key: value" lines`);
+  // Ansible writes `{}` if there are no settings.
+  if (contents.items.length === 0) return [];
   const visitor = new SettingsVisitor(file, lines);
   visitor.visit(contents, { names: [], line: 1 });
   return visitor.settings;

@@ -19,6 +19,8 @@ describe('exporter.yml', () => {
   test.each([
     '',
     '# nothing\n',
+    '{}\n',
+    '---\n{ } # nothing\n',
     'web:\n# listen-address: :1\ndispatch: {}\n',
     'collector:\n  stats:\ncpg:\n  join: ~\n',
     "collector:\n  stats: ''\n",
