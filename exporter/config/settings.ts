@@ -2,6 +2,7 @@ import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../util/log.ts';
 import { parseDurationMs } from './duration.ts';
+import { isPossibleHost } from './host.ts';
 import { redactPath } from './redact.ts';
 
 /** The path under which the metrics are served, unless `web.telemetry-path` is set. */
@@ -183,6 +184,10 @@ function parseAddress(text: string): ListenAddress {
   if (port === undefined || Number(port) > 65535)
     throw new InvalidSettingValueError(
       'write HOST:PORT or :PORT, such as 192.0.2.1:15405',
+    );
+  if (host && !isPossibleHost(host))
+    throw new InvalidSettingValueError(
+      `write :${port} for all interfaces, or one IP address or host name before the port`,
     );
   return host ? { host, port: Number(port) } : { port: Number(port) };
 }
