@@ -147,8 +147,8 @@ test('the log shows the URL and the required credentials', async () => {
   const exporter = spawn(EXPORTER_PATH, ['--demo', '--web.listen-address=[::1]:0']);
   const [line] = await once(exporter.stderr, 'data');
   exporter.kill();
-  expect(String(line)).toContain(
-    ' url=http://[::1]:0/ access="HTTP, without authentication" ',
+  expect(String(line)).toMatch(
+    / url=http:\/\/\[::1\]:\d+\/ access="HTTP, without authentication" /,
   );
 });
 

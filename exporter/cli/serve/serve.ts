@@ -1,17 +1,9 @@
-import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import type { Server } from 'node:http';
-import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately, returnLargeBlocks } from '../../../src/libc.ts';
 import { type ExporterConfig, namesNodesOrResources } from '../../config/config.ts';
 import { ReloadingWebConfig } from '../../config/reloading-web-config.ts';
-import type { ListenAddress } from '../../config/settings.ts';
-import {
-  describeTlsAndAuthentication,
-  type WebConfig,
-} from '../../config/web-config.ts';
 import { AlertTimerStore } from '../../health/alert-store.ts';
 import { AlertTracker } from '../../health/alert-tracker.ts';
 import { bootId } from '../../history/clock.ts';
@@ -21,12 +13,12 @@ import { createWebServer } from '../../http/server.ts';
 import { logEvent } from '../../model/event-logging.ts';
 import { RebootLockFileStore } from '../../reboot/lock/store.ts';
 import { log } from '../../util/log.ts';
-import { version } from '../../util/version.ts';
 import { serveControlSocket } from '../control-socket.ts';
 import { createClusterMonitor } from '../create-monitor.ts';
 import { logUnmatchedCheckOverrides } from '../unused-overrides.ts';
 import { createControlSocketHandlers } from './control-handlers.ts';
 import { createDemoSocketDirectory } from './demo-directory.ts';
+import { listenAndLog } from './listen.ts';
 import { findUsableStateDirectory } from './state-directory.ts';
 import { startWatchdogKeepAlives } from './systemd-watchdog.ts';
 
@@ -75,8 +67,14 @@ export async function startExporterDaemon(
     isMetricsOnly,
     servesHaClusterMetrics: config['ha-cluster-metrics'],
   });
-  for (const address of config.listenAddresses)
-    await listen(createWebServer(app, web), address, web.current, settingsFile);
+  for (const address of config.listenAddresses) {
+    const isListening = await listenAndLog(createWebServer(app, web), address, {
+      web: web.current,
+      settingsFile,
+      isDemo: demo,
+    });
+    if (!isListening) exitImmediately(1);
+  }
   web.watch();
   const socketDirectory =
     demo && !isMetricsOnly ? createDemoSocketDirectory(config) : stateDirectory;
@@ -113,30 +111,5 @@ function exitOnSignal(
       // process.exit() would wait for a call that a frozen Corosync never answers.
       exitImmediately(0);
     });
-  }
-}
-
-async function listen(
-  server: Server,
-  address: ListenAddress,
-  web: WebConfig,
-  settingsFile = 'none',
-): Promise<void> {
-  const { host = 'localhost', port } = address;
-  const url = `${web.tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}/`;
-  try {
-    await once(server.listen(address), 'listening');
-    log.info('Listening', {
-      url,
-      access: describeTlsAndAuthentication(web),
-      version,
-      config_file: settingsFile,
-    });
-  } catch (error) {
-    log.error(
-      'Cannot listen. Stop the program that uses the port, or change web.listen-address',
-      { url, error: (error as NodeJS.ErrnoException).code, config_file: settingsFile },
-    );
-    exitImmediately(1);
   }
 }
