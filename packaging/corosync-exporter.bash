@@ -3,29 +3,33 @@
 
 _corosync_exporter() {
   local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
-  local command='' flags='' words='' word
+  local command='' flags='' words='' word has_equals=''
   COMPREPLY=()
 
   # Bash splits --flag=value into three words.
   if [[ $current == = ]]; then
-    current=''
+    current='' has_equals=1
   elif [[ $previous == = ]]; then
-    previous=${COMP_WORDS[COMP_CWORD - 2]}
+    previous=${COMP_WORDS[COMP_CWORD - 2]} has_equals=1
   fi
   case $previous in
     --config.file) compopt -o default 2>/dev/null; return 0 ;;
     --web.listen-address) return 0 ;;
     --web.telemetry-path) return 0 ;;
     --web.config.file) compopt -o default 2>/dev/null; return 0 ;;
-    --web.reboot-lock) mapfile -t COMPREPLY < <(compgen -W 'true false' -- "$current"); return 0 ;;
     --dispatch.interval) return 0 ;;
-    --cpg.join) mapfile -t COMPREPLY < <(compgen -W 'true false' -- "$current"); return 0 ;;
     --usually-off) return 0 ;;
     --collector.stats) return 0 ;;
     --pacemaker.attributes) return 0 ;;
     --log.level) mapfile -t COMPREPLY < <(compgen -W 'debug info warn error' -- "$current"); return 0 ;;
     --log.format) mapfile -t COMPREPLY < <(compgen -W 'logfmt json' -- "$current"); return 0 ;;
     --since) mapfile -t COMPREPLY < <(compgen -W '1h 24h 7d' -- "$current"); return 0 ;;
+    --web.reboot-lock | --cpg.join | --metrics-only | --ha-cluster-metrics | --collector.pacemaker | --collector.proxmox | --collector.drbd)
+      if [[ $has_equals ]]; then
+        mapfile -t COMPREPLY < <(compgen -W 'true false' -- "$current")
+        return 0
+      fi
+      ;;
   esac
 
   for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -34,7 +38,7 @@ _corosync_exporter() {
     esac
   done
   case ${command:-serve} in
-    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --dispatch.interval --cpg.join --metrics-only --no-metrics-only --ha-cluster-metrics --no-ha-cluster-metrics --usually-off --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --log.level --log.format' ;;
+    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --no-web.reboot-lock --dispatch.interval --cpg.join --no-cpg.join --metrics-only --no-metrics-only --ha-cluster-metrics --no-ha-cluster-metrics --usually-off --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --log.level --log.format' ;;
     status) flags='--all --json --config.file --demo --help' ;;
     history) flags='--since --json --config.file --demo --help' ;;
     check) flags='--now --json --config.file --demo --help' ;;

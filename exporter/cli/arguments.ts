@@ -2,7 +2,7 @@ import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { FlagValuesBySettingName } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { parseDurationMs } from '../config/duration.ts';
-import { pathMayExist } from '../config/settings.ts';
+import { BOOLEAN_CHOICES, pathMayExist } from '../config/settings.ts';
 import { formatList } from '../util/text.ts';
 import {
   ACTION_FLAGS,
@@ -91,18 +91,18 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
   };
 }
 
-/** Returns the settings among the flags, with a flag that takes no value as `true` or `false`. */
+/** Returns the settings among the flags, with `--no-NAME` as the value `false`. */
 function selectSettings(values: FlagValues): FlagValuesBySettingName {
   const selected: Record<string, string | readonly string[]> = {};
   for (const { name } of SETTING_FLAGS) {
-    const value = values[name] as true | string | readonly string[] | undefined;
+    const value = values[name] as string | readonly string[] | undefined;
     const isNegated = values[`no-${name}`] === true;
-    if (value && isNegated)
+    if (value !== undefined && isNegated)
       throw new ConfigError(
         `--${name} cannot be combined with --no-${name}. ${SEE_HELP}`,
       );
     if (isNegated) selected[name] = 'false';
-    else if (value !== undefined) selected[name] = value === true ? 'true' : value;
+    else if (value !== undefined) selected[name] = value;
   }
   return selected;
 }
@@ -141,6 +141,24 @@ function parseSinceMs(text: string): number {
   );
 }
 
+const isBooleanSettingFlag = (argument: string): boolean =>
+  SETTING_FLAGS.some(
+    ({ name, isNegatable }) => isNegatable && argument === `--${name}`,
+  );
+
+/**
+ * Rewrites the flag of a boolean setting as `--NAME=true`, unless `true` or `false` follows it.
+ * parseArgs() has no flags whose value is optional.
+ */
+function addImpliedBooleanValues(args: readonly string[]): string[] {
+  const endOfFlags = args.includes('--') ? args.indexOf('--') : args.length;
+  return args.map((argument, index) => {
+    if (index >= endOfFlags || !isBooleanSettingFlag(argument)) return argument;
+    const hasValue = BOOLEAN_CHOICES.some((value) => value === args[index + 1]);
+    return hasValue ? argument : `${argument}=true`;
+  });
+}
+
 function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
   const flags = [
     ...SETTING_FLAGS,
@@ -152,7 +170,12 @@ function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
       flags.flatMap((flag) =>
         listFlagNames(flag).map((name) => [
           name,
-          { type: flag.placeholder ? 'string' : 'boolean' } as const,
+          {
+            type:
+              flag.placeholder || isBooleanSettingFlag(`--${name}`)
+                ? 'string'
+                : 'boolean',
+          } as const,
         ]),
       ),
     ),
@@ -161,7 +184,11 @@ function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
     help: { type: 'boolean', short: 'h' },
   };
   try {
-    return parseArgs({ args: [...args], allowPositionals: true, options });
+    return parseArgs({
+      args: addImpliedBooleanValues(args),
+      allowPositionals: true,
+      options,
+    });
   } catch (error) {
     // Only the first sentence names the mistake. The others explain the parser's rules.
     throw new ConfigError(`${(error as Error).message.split(/\.\s/)[0]}. ${SEE_HELP}`);

@@ -16,9 +16,9 @@ export type CommandName =
 export interface FlagDefinition {
   /** The name without the leading dashes. */
   readonly name: string;
-  /** Stands for the value, such as `FILE`. A flag without a placeholder takes no value. */
+  /** Stands for the value, such as `FILE`. A flag without a placeholder needs no value. */
   readonly placeholder?: string | undefined;
-  /** Whether the flag also exists as `--no-NAME`. */
+  /** Whether the flag also exists as `--no-NAME`, `--NAME=true` and `--NAME=false`. */
   readonly isNegatable?: boolean;
   readonly help: string;
   /** The values that bash completion offers. */

@@ -58,11 +58,14 @@ export const formatFlagSyntax = ({
 }: FlagDefinition): string =>
   placeholder ? `--${name}=${placeholder}` : `--${isNegatable ? '[no-]' : ''}${name}`;
 
-const formatSettings = (): readonly string[] =>
-  formatFlags(
+const formatSettings = (): readonly string[] => [
+  ...formatFlags(
     'Settings, which can also be keys in the configuration file:',
     SETTING_FLAGS,
-  );
+  ),
+  '',
+  'Each flag --[no-]NAME can also be written as --NAME=true or --NAME=false.',
+];
 
 const formatFlags = (
   heading: string,

@@ -8,7 +8,8 @@ import { redactPath } from './redact.ts';
 /** The path under which the metrics are served, unless `web.telemetry-path` is set. */
 export const DEFAULT_METRICS_PATH = '/metrics';
 
-const BOOLEAN_CHOICES = ['true', 'false'] as const;
+/** The values of a boolean setting. */
+export const BOOLEAN_CHOICES = ['true', 'false'] as const;
 
 /** A TCP address for the web server. Without a host, it listens on all interfaces. */
 export interface ListenAddress {
@@ -46,8 +47,8 @@ export type SettingName = keyof SettingValues;
 export interface SettingDefinition<Value> {
   readonly default?: string;
   /**
-   * Stands for the value in `--help`, such as `FILE`. Without it, the flag takes no value:
-   * `--NAME` means true, and `--no-NAME` false.
+   * Stands for the value in `--help`, such as `FILE`. Without it, the setting is a boolean:
+   * `--NAME` means `--NAME=true`, and `--no-NAME` means `--NAME=false`.
    */
   readonly placeholder?: string;
   readonly help: string;
@@ -86,9 +87,7 @@ export const settings: {
   },
   'web.reboot-lock': {
     default: 'true',
-    placeholder: 'BOOLEAN',
     help: 'Let /api/v1/may-reboot acquire the reboot lock',
-    choices: BOOLEAN_CHOICES,
     parse: parseBoolean,
   },
   'dispatch.interval': {
@@ -99,9 +98,7 @@ export const settings: {
   },
   'cpg.join': {
     default: 'true',
-    placeholder: 'BOOLEAN',
     help: 'Exchange reports with the other exporters in a CPG group',
-    choices: BOOLEAN_CHOICES,
     parse: parseBoolean,
   },
   'metrics-only': {

@@ -7,12 +7,15 @@ import {
   listFlagNames,
   SETTING_FLAGS,
 } from '../../exporter/cli/commands.ts';
+import { BOOLEAN_CHOICES } from '../../exporter/config/settings.ts';
 
 const FLAGS_WITH_VALUE: readonly FlagDefinition[] = [
   ...COMMON_FLAGS,
   ...SETTING_FLAGS,
   ...Object.values(COMMANDS).flatMap(({ flags }) => flags),
 ].filter(({ placeholder }) => placeholder);
+
+const BOOLEAN_FLAGS = SETTING_FLAGS.filter(({ isNegatable }) => isNegatable);
 
 /** Renders the bash completion script, from the declarations of the commands and settings. */
 export const renderBashCompletion = (): string => `\
@@ -21,17 +24,23 @@ export const renderBashCompletion = (): string => `\
 
 _corosync_exporter() {
   local current=\${COMP_WORDS[COMP_CWORD]} previous=\${COMP_WORDS[COMP_CWORD - 1]}
-  local command='' flags='' words='' word
+  local command='' flags='' words='' word has_equals=''
   COMPREPLY=()
 
   # Bash splits --flag=value into three words.
   if [[ $current == = ]]; then
-    current=''
+    current='' has_equals=1
   elif [[ $previous == = ]]; then
-    previous=\${COMP_WORDS[COMP_CWORD - 2]}
+    previous=\${COMP_WORDS[COMP_CWORD - 2]} has_equals=1
   fi
   case $previous in
 ${FLAGS_WITH_VALUE.map(renderValueCase).join('\n')}
+    ${BOOLEAN_FLAGS.map(({ name }) => `--${name}`).join(' | ')})
+      if [[ $has_equals ]]; then
+        mapfile -t COMPREPLY < <(compgen -W '${BOOLEAN_CHOICES.join(' ')}' -- "$current")
+        return 0
+      fi
+      ;;
   esac
 
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do

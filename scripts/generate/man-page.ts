@@ -52,6 +52,9 @@ export const renderManPage = (): string =>
     ...renderFlags(COMMON_FLAGS),
     '.SH SETTINGS',
     'Each setting is both a flag and a key in the configuration file.',
+    escapeRoff(
+      'The flag of a boolean setting also takes a value, as in --cpg.join=false.',
+    ),
     ...renderFlags(SETTING_FLAGS),
     '.SH ENVIRONMENT',
     ...renderTerms(Object.entries(ENVIRONMENT)),
