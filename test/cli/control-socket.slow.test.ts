@@ -1,5 +1,6 @@
-import { execFile } from 'node:child_process';
-import { chownSync, mkdtempSync } from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import { chownSync, existsSync, mkdtempSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, test, vi } from 'vitest';
@@ -12,6 +13,8 @@ import { findUsableStateDirectory } from '../../exporter/cli/serve/state-directo
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
+
+vi.mock('node:fs/promises', { spy: true });
 
 const createDirectory = () => mkdtempSync(join(tempDir, 'state-'));
 
@@ -145,6 +148,33 @@ describe('the state directory of the server', () => {
   test('is STATE_DIRECTORY if that is set', async () => {
     vi.stubEnv('STATE_DIRECTORY', tempDir);
     expect(await findUsableStateDirectory(createDirectory())).toBe(tempDir);
+  });
+
+  test('is not STATE_DIRECTORY if another exporter is using that', async () => {
+    const directory = await serve({});
+    vi.stubEnv('STATE_DIRECTORY', directory);
+    const warn = vi.spyOn(log, 'warn').mockReturnValue();
+    expect(await findUsableStateDirectory(createDirectory())).toBeUndefined();
+    expect(warn.mock.lastCall?.[1]).toEqual({
+      directory,
+      reason: 'another exporter is using it',
+    });
+  });
+
+  test('is STATE_DIRECTORY again after a crash', async () => {
+    const directory = createDirectory();
+    const crash =
+      "net.createServer().listen('socket', () => process.kill(process.pid, 'SIGKILL'))";
+    spawnSync(process.execPath, ['-e', crash], { cwd: directory });
+    expect(existsSync(join(directory, 'socket'))).toBe(true);
+    vi.stubEnv('STATE_DIRECTORY', directory);
+    expect(await findUsableStateDirectory()).toBe(directory);
+  });
+
+  test('is STATE_DIRECTORY if its disk hangs', async () => {
+    vi.mocked(stat).mockReturnValueOnce(new Promise(() => {}));
+    vi.stubEnv('STATE_DIRECTORY', tempDir);
+    expect(await findUsableStateDirectory()).toBe(tempDir);
   });
 
   test('is otherwise the default directory', async () => {

@@ -1,11 +1,14 @@
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { waitUntil } from '../../util/deadline.ts';
 import { log } from '../../util/log.ts';
 import { getControlSocketPath } from '../control-socket.ts';
 
 /** The state directory that is used if the environment variable STATE_DIRECTORY is not set. */
 export const DEFAULT_STATE_DIRECTORY = '/var/lib/corosync-exporter';
+
+const DISK_TIMEOUT_MS = 2_000;
 
 /** Returns the directory with the event history, the alert timers and the control socket. */
 export const getStateDirectory = (): string =>
@@ -13,31 +16,46 @@ export const getStateDirectory = (): string =>
 
 /**
  * Returns the state directory that the exporter may write to: STATE_DIRECTORY if it is set.
- * If it is not, as after a start by hand, returns `defaultDirectory` if that exists, belongs
- * to this user and is not used by another exporter. Otherwise logs the reason, and returns
- * undefined.
+ * If it is not, as after a start by hand, returns `defaultDirectory` if that exists and belongs
+ * to this user. Neither may be in use by another exporter. If the directory is unusable, logs
+ * the reason and returns undefined.
  */
 export async function findUsableStateDirectory(
   defaultDirectory = DEFAULT_STATE_DIRECTORY,
 ): Promise<string | undefined> {
-  if (process.env.STATE_DIRECTORY) return process.env.STATE_DIRECTORY;
-  const reason = await explainWhyUnusable(defaultDirectory);
-  if (reason === undefined) return defaultDirectory;
+  const configured = process.env.STATE_DIRECTORY;
+  const directory = configured || defaultDirectory;
+  let reason = configured ? undefined : await explainWhyNotOwned(directory);
+  if (reason === undefined && (await isUsedByAnotherExporter(directory)))
+    reason = 'another exporter is using it';
+  if (reason === undefined) return directory;
   log.warn(
-    'No state directory, so status, history, check and may-reboot cannot reach this exporter, and a restart loses the event history. Set STATE_DIRECTORY',
-    { directory: defaultDirectory, reason },
+    'No state directory, so status, history, check and may-reboot cannot reach this exporter, and a restart loses the event history. Set STATE_DIRECTORY to a directory that only this exporter uses',
+    { directory, reason },
   );
   return undefined;
 }
 
-async function explainWhyUnusable(directory: string): Promise<string | undefined> {
+async function explainWhyNotOwned(directory: string): Promise<string | undefined> {
   const stats = await stat(directory).catch(() => undefined);
   if (!stats?.isDirectory()) return 'it does not exist';
   // Files that root creates there would be unwritable for the service afterwards.
   if (stats.uid !== process.getuid?.()) return 'it belongs to another user';
-  return (await isControlSocketListening(directory))
-    ? 'another exporter is using it'
-    : undefined;
+  return undefined;
+}
+
+async function isUsedByAnotherExporter(directory: string): Promise<boolean> {
+  // connect() blocks the event loop on a hanging disk, so the disk must respond first. If it
+  // does not, the exporter keeps the directory, in order to save its history later.
+  const hasSocket = await waitUntil(
+    performance.now() + DISK_TIMEOUT_MS,
+    stat(getControlSocketPath(directory)).then(
+      (stats) => stats.isSocket(),
+      () => false,
+    ),
+  );
+  // A crash leaves the socket behind, but no process listens on it.
+  return hasSocket === true && isControlSocketListening(directory);
 }
 
 /** Whether a process accepts connections on the control socket in a directory. */
