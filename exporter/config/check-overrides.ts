@@ -48,9 +48,12 @@ function isClusterWide(checkId: string): boolean {
 }
 
 function explainUnknownCheck(name: string): string {
-  if (PROMETHEUS_ONLY_ALERTS.some((alert) => alert === name))
+  const isSimilar = (id: string): boolean => id.toLowerCase() === name.toLowerCase();
+  if (isSimilar('CorosyncQuorumLost'))
+    return 'this alert takes its delay from another check. Write CorosyncNodeWithoutQuorum, which changes both alerts. To mute only this alert, use Alertmanager';
+  if (PROMETHEUS_ONLY_ALERTS.some(isSimilar))
     return 'Prometheus evaluates this alert, not the exporter. Silence or route it in Alertmanager';
-  const similar = allChecks.find(({ id }) => id.toLowerCase() === name.toLowerCase());
+  const similar = allChecks.find(({ id }) => isSimilar(id));
   if (similar) return `unknown check. Write ${similar.id}`;
   return 'unknown check. Use the ID that corosync-exporter check prints, as in "PacemakerUnattended node3: never"';
 }

@@ -36,6 +36,15 @@ describe('exporter.yml', () => {
     expect(await read(text)).toEqual({ ...defaults, 'cpg.join': false });
   });
 
+  test.each(['CorosyncQuorumLost', 'corosyncquorumlost'])(
+    'a delay for %s is referred to the check that has the delay',
+    async (name) => {
+      await expect(read(`checks: {${name}: 1m}`)).rejects.toThrow(
+        'CorosyncNodeWithoutQuorum',
+      );
+    },
+  );
+
   test('the letter case of log.level does not matter', async () => {
     expect((await read('log.level: WARN'))['log.level']).toBe('warn');
   });
