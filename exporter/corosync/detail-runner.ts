@@ -6,7 +6,7 @@ import type {
   CorosyncDetails,
 } from './detail-reader.ts';
 import type { CorosyncSession } from './session.ts';
-import type { CorosyncSnapshotReaderOptions } from './snapshot-reader.ts';
+import type { CorosyncSnapshotReaderOptions } from './snapshot-reader-options.ts';
 import { readNumericStats } from './stats.ts';
 import { listStatsKeys } from './stats-keys.ts';
 import type { TrackedCorosyncState } from './tracked-state.ts';

@@ -1,39 +1,24 @@
-import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
-import type { JoinedRing } from '../model/ring.ts';
 import { TIMED_OUT } from '../util/deadline.ts';
-import type { NamedStepExceptionGuard } from '../util/exception-guard.ts';
 import { buildSnapshot } from './build-snapshot.ts';
-import type { CorosyncFileAccess } from './client.ts';
-import type { RunningCorosyncConfig } from './config.ts';
-import type { CorosyncDetailReaderFactory } from './detail-reader.ts';
 import { CorosyncDetailRunner, MIN_DETAIL_WAIT_MS } from './detail-runner.ts';
 import { DeviceVoteTracker } from './device-vote.ts';
 import type { FailureCounts } from './lasting-failures.ts';
-import type { OfflineNodeReader } from './offline-node.ts';
+import type { LocalCorosyncSnapshot } from './local-snapshot.ts';
 import { CorosyncProbe, type ProbeResponse } from './probe.ts';
 import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
-import type { CorosyncState } from './state.ts';
+import type {
+  CorosyncChangeListener,
+  CorosyncSnapshotReaderOptions,
+} from './snapshot-reader-options.ts';
 import { TrackedCorosyncState } from './tracked-state.ts';
+
+export type { CorosyncChangeListener, LocalCorosyncSnapshot };
 
 /** The end of a read is kept for the files that describe a node whose Corosync has stopped. */
 const FILE_RESERVE_MS = 100;
 /** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
 const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
-
-/**
- * The state that is read directly from the local Corosync. The reports of other exporters and
- * the event history are added to it later.
- */
-export type LocalCorosyncSnapshot = Omit<
-  CorosyncState,
-  | keyof PeerExportersState
-  | keyof DuplicateNodeIdState
-  | 'historyStartedAt'
-  | 'events'
-  | 'measureQuorumPeriods'
->;
 
 /** The result of one read of Corosync. */
 export interface CorosyncSnapshotWithErrors {
@@ -43,38 +28,6 @@ export interface CorosyncSnapshotWithErrors {
    * groups. Those parts are missing from the snapshot.
    */
   readonly errors: readonly unknown[];
-}
-
-/** Receives what a `CorosyncSnapshotReader` observes, both during and between reads. */
-export interface CorosyncChangeListener {
-  /**
-   * Called when a knet link goes up or down, the quorum device changes its vote, or Corosync
-   * was not scheduled in time.
-   */
-  onEvent(event: ClusterEvent): void;
-  /** Corosync has started or stopped responding. `isStart`: it answered the first probe. */
-  onLivenessChange(event: ClusterEvent, isStart: boolean): void;
-  /** The local node has gained or lost quorum. */
-  onQuorumChange(event: ClusterEvent): void;
-  /** The local node has entered these rings, oldest first. */
-  onRings(rings: readonly JoinedRing[]): void;
-  /** A read has found this configuration to be current. Its snapshot is built afterwards. */
-  onConfiguration(configuration: RunningCorosyncConfig, localId: number): void;
-}
-
-/** What a `CorosyncSnapshotReader` reads, and where its events go. */
-export interface CorosyncSnapshotReaderOptions {
-  readonly session: CorosyncSession;
-  readonly files: CorosyncFileAccess;
-  readonly readOfflineNode?: OfflineNodeReader | undefined;
-  readonly listener: CorosyncChangeListener;
-  /** The reads that the collectors add to each snapshot. */
-  readonly detailReaders: readonly CorosyncDetailReaderFactory[];
-  /** Catches exceptions in the handling of quorum events. */
-  readonly guard: NamedStepExceptionGuard;
-  /** Selects additional keys of the stats map. */
-  readonly statsPattern: RegExp | undefined;
-  readonly simulated: boolean;
 }
 
 /**

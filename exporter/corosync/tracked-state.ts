@@ -3,7 +3,7 @@ import { CorosyncConfigReader } from './config-reader.ts';
 import { CorosyncLivenessTracker } from './liveness.ts';
 import { MembershipTracker } from './membership.ts';
 import type { CorosyncSession } from './session.ts';
-import type { CorosyncSnapshotReaderOptions } from './snapshot-reader.ts';
+import type { CorosyncSnapshotReaderOptions } from './snapshot-reader-options.ts';
 
 /** What is known of the local Corosync between reads. Its events and each read update this. */
 export class TrackedCorosyncState {

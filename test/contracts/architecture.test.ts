@@ -88,15 +88,25 @@ test('health/ and reboot/ know no component, apart from texts and comments', () 
   expect(violations).toEqual([]);
 });
 
-test('there are no import cycles, except through type-only imports', () => {
-  const valueImports = new Map(files.map((file) => [file, listImports(file).values]));
+function listFilesInCycles(kind: 'all' | 'values'): string[] {
+  const imports = new Map(files.map((file) => [file, listImports(file)[kind]]));
   const findReachable = (file: string, seen = new Set<string>()): Set<string> => {
-    for (const next of valueImports.get(file) ?? []) {
+    for (const next of imports.get(file) ?? []) {
       if (!seen.has(next)) findReachable(next, seen.add(next));
     }
     return seen;
   };
-  expect(files.filter((file) => findReachable(file).has(file))).toEqual([]);
+  return files.filter((file) => findReachable(file).has(file));
+}
+
+test('there are no import cycles, except through type-only imports', () => {
+  expect(listFilesInCycles('values')).toEqual([]);
+});
+
+test('the parts of the snapshot reader do not import types back from it', () => {
+  expect(listFilesInCycles('all')).not.toContain(
+    'exporter/corosync/snapshot-reader.ts',
+  );
 });
 
 test('only the client library loads native code, and it needs nothing but koffi and Node.js', () => {
