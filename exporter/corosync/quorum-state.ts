@@ -1,18 +1,6 @@
 import type { ClusterEvent } from '../model/event.ts';
 import type { CorosyncState } from './state.ts';
 
-/** Whether the local partition has quorum, and since when. */
-export interface QuorumStatus {
-  readonly quorate: boolean;
-  /** Seconds since the local node lost quorum. 0 while it is quorate. */
-  readonly lostSeconds: number;
-  /**
-   * When quorum was last gained or lost, in milliseconds since the epoch. Undefined if
-   * that has not happened since the exporter started.
-   */
-  readonly changedAt?: number | undefined;
-}
-
 /** The part of a snapshot that describes quorum and its changes. */
 export type QuorumSnapshot = Pick<
   CorosyncState,

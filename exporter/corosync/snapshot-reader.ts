@@ -7,13 +7,8 @@ import type { FailureCounts } from './lasting-failures.ts';
 import type { LocalCorosyncSnapshot } from './local-snapshot.ts';
 import { CorosyncProbe, type ProbeResponse } from './probe.ts';
 import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
-import type {
-  CorosyncChangeListener,
-  CorosyncSnapshotReaderOptions,
-} from './snapshot-reader-options.ts';
+import type { CorosyncSnapshotReaderOptions } from './snapshot-reader-options.ts';
 import { TrackedCorosyncState } from './tracked-state.ts';
-
-export type { CorosyncChangeListener, LocalCorosyncSnapshot };
 
 /** The end of a read is kept for the files that describe a node whose Corosync has stopped. */
 const FILE_RESERVE_MS = 100;

@@ -1,9 +1,7 @@
 import type { CpgEvent } from '../../src/index.ts';
 import type { CorosyncFileAccess } from '../corosync/client.ts';
-import type {
-  CorosyncChangeListener,
-  LocalCorosyncSnapshot,
-} from '../corosync/snapshot-reader.ts';
+import type { LocalCorosyncSnapshot } from '../corosync/local-snapshot.ts';
+import type { CorosyncChangeListener } from '../corosync/snapshot-reader-options.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { ClusterEvent, QuorumPeriodsByEvent } from '../model/event.ts';
 import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';

@@ -103,10 +103,10 @@ test('there are no import cycles, except through type-only imports', () => {
   expect(listFilesInCycles('values')).toEqual([]);
 });
 
-test('the parts of the snapshot reader do not import types back from it', () => {
-  expect(listFilesInCycles('all')).not.toContain(
-    'exporter/corosync/snapshot-reader.ts',
-  );
+test('the core has no import cycle, not even through types', () => {
+  expect(
+    listFilesInCycles('all').filter((file) => file.startsWith('exporter/corosync/')),
+  ).toEqual([]);
 });
 
 test('only the client library loads native code, and it needs nothing but koffi and Node.js', () => {

@@ -1,4 +1,4 @@
-import type { NodeJoinLeaveStats } from '../../corosync/membership.ts';
+import type { NodeJoinLeaveStats } from '../../corosync/state.ts';
 import { HOUR_SECONDS } from '../../util/time.ts';
 import type { ProxmoxState } from './state.ts';
 
