@@ -85,6 +85,8 @@ export interface ResourceObstacle {
    */
   readonly detail?: string;
   readonly nodes?: readonly string[];
+  /** For `offline`: those of `nodes` that run Corosync, but have not joined Pacemaker. */
+  readonly pendingNodes?: readonly string[];
   /**
    * The ID of another resource that must run first. Set if the obstacle applies to that
    * resource, and the affected one only waits for it.
@@ -246,7 +248,6 @@ export function describeSingleObstacle(
     : 'crm_resource --refresh';
   const showElement = (id: string) =>
     sh`cibadmin --query --xpath ${`//*[@id="${id}"]`}`;
-  const readOnly = (text: string, firstStep: string) => ({ text, firstStep });
   switch (kind) {
     // Maintenance
     case 'maintenanceMode':
@@ -282,12 +283,7 @@ export function describeSingleObstacle(
         fix: sh`crm_standby --node ${nodes[0]} --delete`,
       };
     case 'offline':
-      return detail
-        ? readOnly(
-            `${detail} runs Corosync, but has not joined Pacemaker`,
-            `${wrapCommandInSsh(detail, 'systemctl status pacemaker')}   # to start it, see the runbook "Start Corosync"`,
-          )
-        : readOnly(`${formatListWithIsOrAre(nodes)} offline`, SHOW_STATUS);
+      return describeOfflineNodes(nodes, cause.pendingNodes);
     case 'shutdown':
       return readOnly(`${formatListWithIsOrAre(nodes)} shutting down`, SHOW_STATUS);
     case 'unhealthy':
@@ -478,4 +474,28 @@ function describeFailure(
     text: `${policy ? `on-fail=${policy} forbids a recovery after ` : ''}${name} ${verb} ${evidence}`,
     firstStep: node === undefined ? SHOW_LOG : wrapCommandInSsh(node, SHOW_LOG),
   };
+}
+
+/** Describes an obstacle whose next step only reads. */
+const readOnly = (text: string, firstStep: string) => ({ text, firstStep });
+
+/** The scheduler also takes a node for offline if only its Corosync runs. */
+function describeOfflineNodes(
+  nodes: readonly string[],
+  pending: readonly string[] = [],
+): ObstacleTextAndCommands {
+  const offline = nodes.filter((node) => !pending.includes(node));
+  const areOffline = `${formatListWithIsOrAre(offline)} offline`;
+  const [first] = pending;
+  if (first === undefined) return readOnly(areOffline, SHOW_STATUS);
+  const haveNotJoined =
+    pending.length === 1
+      ? `${first} runs Corosync, but has not joined Pacemaker`
+      : `${formatList(pending)} run Corosync, but have not joined Pacemaker`;
+  if (offline.length > 0)
+    return readOnly(`${areOffline}, and ${haveNotJoined}`, SHOW_STATUS);
+  return readOnly(
+    haveNotJoined,
+    `${wrapCommandInSsh(first, 'systemctl status pacemaker')}   # to start it, see the runbook "Start Corosync"`,
+  );
 }

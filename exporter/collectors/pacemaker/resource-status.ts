@@ -225,8 +225,8 @@ export const createUnmanagedResourceObstacle = ({
 
 /**
  * Adds details from crm_mon's status to the simulation's reason why a resource cannot run.
- * These are the agent's exit reason, and whether the reason applies to another resource that
- * this one waits for.
+ * These are the agent's exit reason, the nodes that have not joined, and whether the reason
+ * applies to another resource that this one waits for.
  */
 export function addStatusDetailsToObstacle(
   cause: ResourceObstacle,
@@ -235,6 +235,12 @@ export function addStatusDetailsToObstacle(
 ): ResourceObstacle {
   const { kind, name = '', nodes = [] } = cause;
   const detail = findDetail(cause, state);
+  if (kind === 'offline') {
+    const pendingNodes = state.nodes
+      .filter((node) => node.pending && nodes.includes(node.name))
+      .map((node) => node.name);
+    if (pendingNodes.length > 0) return { ...cause, detail, pendingNodes };
+  }
   const [subject] = listPrimitivesByOwnOrParentId(state, name);
   if (subject === undefined) return { ...cause, detail };
   const related = [name, detail, subject.group];
@@ -251,18 +257,11 @@ export function addStatusDetailsToObstacle(
   };
 }
 
-/**
- * Returns the detail of an obstacle. For a failure, that is its result and the agent's exit reason.
- * For nodes that the scheduler takes for offline, it is the first one that runs Corosync.
- */
+/** Returns the detail of an obstacle. For a failure, that is its result and the agent's exit reason. */
 function findDetail(
   { kind, name = '', nodes = [], detail = '' }: ResourceObstacle,
   state: PacemakerState,
 ): string {
-  if (kind === 'offline')
-    return (
-      state.nodes.find((node) => node.pending && nodes.includes(node.name))?.name ?? ''
-    );
   if (kind !== 'failed' && kind !== 'refused') return detail;
   const failure = findLastFailure(state, name, nodes);
   if (failure || kind === 'failed') return failure?.reason ?? '';

@@ -68,6 +68,19 @@ test.each<[ResourceObstacle, string]>([
   },
 );
 
+test('a node that has not joined does not hide one that is offline', () => {
+  expect(
+    explainObstacleWithNextStep({
+      kind: 'offline',
+      nodes: ['node2', 'node3'],
+      pendingNodes: ['node3'],
+    }),
+  ).toEqual({
+    text: 'node2 is offline, and node3 runs Corosync, but has not joined Pacemaker',
+    command: 'crm_mon --one-shot',
+  });
+});
+
 test('no fix is suggested if a further cause has none', () => {
   const others = [{ kind: 'offline', nodes: ['node2'] }] as const;
   expect(
