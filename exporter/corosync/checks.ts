@@ -106,7 +106,7 @@ export const CorosyncSyncStuck = defineCheck({
   needs: ['up', 'syncing', 'localNodeName'],
   uses: ['votes', 'quorum', 'totem', 'isTokenOverdue', 'isGathering'],
   *find(state, check) {
-    const { up, votes, quorum, localNodeName: node } = state;
+    const { up, syncing, votes, quorum, localNodeName: node } = state;
     if (isUnableToFormCluster(state)) {
       const advice =
         state.totem?.firewall_enabled_or_nic_failure === 1
@@ -120,9 +120,8 @@ export const CorosyncSyncStuck = defineCheck({
       return;
     }
     // Quorum is undefined while votequorum's answer contradicts the last quorum event.
-    const isChanging =
-      isChangingMembership(state) || (votes !== undefined && quorum === undefined);
-    if (!up || !isChanging) return;
+    const isSyncing = syncing || (votes !== undefined && quorum === undefined);
+    if (!up || !(isSyncing || isChangingMembership(state))) return;
     yield createProblem(
       check,
       { node },
@@ -131,6 +130,8 @@ export const CorosyncSyncStuck = defineCheck({
           'a membership change is in progress. If it lasts or keeps recurring, check the network for packet loss, and then any quorum device',
         command:
           'journalctl -u corosync -n 20   # lost tokens, retransmits and links that go down point to the network',
+        // While Totem only gathers, the other checks have their data, and can name the fault.
+        inhibitsNothing: !isSyncing,
       },
     );
   },

@@ -21,10 +21,8 @@ export const NO_STABLE_QUORUM_INHIBITORS: readonly InhibitingCheckReference[] = 
 ];
 
 /**
- * The `inhibitedBy` list for the health checks of link quality. Neither an unresponsive node nor
- * a membership change suppresses them, because a bad link causes both again and again.
+ * The `inhibitedBy` list for the health checks of link quality. An unresponsive node does not
+ * suppress them, because a bad link makes a node unresponsive again and again.
  */
 export const LINK_QUALITY_INHIBITORS: readonly InhibitingCheckReference[] =
-  NO_STABLE_QUORUM_INHIBITORS.filter(
-    (id) => id !== 'CorosyncNodeUnresponsive' && id !== 'CorosyncSyncStuck',
-  );
+  NO_STABLE_QUORUM_INHIBITORS.filter((id) => id !== 'CorosyncNodeUnresponsive');

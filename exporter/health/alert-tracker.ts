@@ -34,8 +34,10 @@ interface Timer {
    * discarded one flap window after this time.
    */
   readonly lastActiveAt: number;
-  /** The check has passed since it last failed. */
+  /** The check has passed since it last failed, or the problem has got another delay and timer. */
   readonly isResolved: boolean;
+  /** The check has passed since it last failed. */
+  readonly hasPassed: boolean;
   /** The alert waits for the end of a planned absence. One that was firing before does not. */
   readonly isDeferred: boolean;
   /** The alert continues one that was firing, so it fires whatever its delay is now. */
@@ -123,6 +125,7 @@ export class AlertTracker {
         lastFailedAt: now,
         lastActiveAt: now,
         isResolved: false,
+        hasPassed: false,
         isDeferred: problem.deferredUntil !== undefined && !wasFiring,
         skipsDelay: wasFiring || this.#takesOver(problem, now),
       });
@@ -161,20 +164,22 @@ export class AlertTracker {
     const held: Timer[] = [];
     let failingKeys: ReadonlySet<string> | undefined;
     for (const [key, timer] of this.#timers) {
-      if (failing.has(key) || timer.isResolved) continue;
+      if (failing.has(key) || timer.hasPassed) continue;
       const { problem } = timer;
       // A problem that still fails, under another delay, has a new timer.
       failingKeys ??= new Set(
         Array.from(failing.values(), (each) => getProblemKey(each.problem)),
       );
-      const isHeld = !failingKeys.has(getProblemKey(problem)) && isUnknown(problem);
+      const isFailing = failingKeys.has(getProblemKey(problem));
+      const hasPassed = !isFailing && !isUnknown(problem);
+      const isHeld = !isFailing && !hasPassed && !timer.isResolved;
       if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
         this.#timers.delete(key);
       } else if (isHeld) {
         this.#timers.set(key, { ...timer, lastActiveAt: now });
         held.push(timer);
       } else {
-        this.#timers.set(key, { ...timer, isResolved: true });
+        this.#timers.set(key, { ...timer, isResolved: true, hasPassed });
       }
     }
     return held;
@@ -197,7 +202,7 @@ const isFiring = ({
 
 /** Returns how long a timer is kept after its check last failed, or could not be evaluated. */
 const getFlapWindowSeconds = (timer: Timer): number =>
-  timer.isResolved && !isFiring(timer)
+  timer.hasPassed && !isFiring(timer)
     ? (timer.problem.check.pendingFlapWindowSeconds ?? FLAP_WINDOW_SECONDS)
     : FLAP_WINDOW_SECONDS;
 

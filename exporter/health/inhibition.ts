@@ -9,7 +9,10 @@ import { memoizeByObjectIdentity } from '../util/memoize.ts';
 export function createIsInhibitedPredicate(
   failing: readonly Problem[],
 ): (problem: Problem) => boolean {
-  const failingById = groupBy(failing, ({ check }) => check.id);
+  const failingById = groupBy(
+    failing.filter(({ inhibitsNothing }) => !inhibitsNothing),
+    ({ check }) => check.id,
+  );
   // Most checks inhibit no other, so their label values are collected only on demand.
   const collectLabelValues = memoizeByObjectIdentity(
     ({ id, equal }: { readonly id: string; readonly equal: string }) =>

@@ -37,6 +37,8 @@ export interface Problem {
   readonly rebootRefusal?:
     | Partial<Pick<RebootRefusal, 'permanent' | 'nextStep'>>
     | undefined;
+  /** The problem suppresses no other one, although other checks list its check in `inhibitedBy`. */
+  readonly inhibitsNothing?: boolean | undefined;
   /** The cause is that the other nodes would lose quorum without the affected one. */
   readonly followsFromQuorumLoss?: boolean | undefined;
   /**
@@ -67,6 +69,7 @@ export interface ProblemCauseCommandAndOptions
     'cause' | 'command' | 'owners' | 'alertingNode' | 'legacyAbout' | 'rebootRefusal'
   > {
   readonly blocksRebootOf?: Problem['blocksRebootOf'] | undefined;
+  readonly inhibitsNothing?: Problem['inhibitsNothing'];
   readonly followsFromQuorumLoss?: Problem['followsFromQuorumLoss'];
   /**
    * How long this problem must last before its alert fires, instead of the check's default.

@@ -140,3 +140,18 @@ test('an alert that has fired resumes after a short recovery', () => {
 test.each(['ww?ww', 'wwtww'])('the reads %s are one wait', (reads) => {
   expect(fires(reads.repeat(4))).toBe(true);
 });
+
+test('a long wait between two overdue tokens is no recovery', () => {
+  expect(fires('twwwwwwwwt')).toBe(true);
+});
+
+test('while Totem gathers, no other check is inhibited', () => {
+  const links = buildCluster().links?.map((link) => ({
+    ...link,
+    connected: link.node.id !== 3,
+  }));
+  expect(listCheckIds(buildCluster({ links, isGathering: true }))).toEqual([
+    'CorosyncNodeUnresponsive',
+    'CorosyncSyncStuck',
+  ]);
+});
