@@ -11,8 +11,6 @@ export interface Fault extends ClusterStackOptions {
   readonly name: string;
   /** The number of knet links. The default is two. */
   readonly links?: number;
-  /** The token timeout, if it is not Corosync's default. */
-  readonly tokenMs?: number;
   /** The alerts that must fire. If none is required, none may fire. */
   readonly requiredAlerts: readonly string[];
   /** The alerts that must fire after the repair, and not before it. */

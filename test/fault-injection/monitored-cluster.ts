@@ -7,7 +7,7 @@ import {
   type ClusterStackOptions,
   startClusterStack,
 } from '../lab/cluster-stack.ts';
-import { useTokenTimeout, useTransport } from '../lab/corosync-conf.ts';
+import { enableTwoNode, useTransport } from '../lab/corosync-conf.ts';
 import { EXPORTER_PATH, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { type CommandResult, pollUntil } from '../lab/processes.ts';
@@ -20,9 +20,11 @@ import type { Fault } from './fault.ts';
 /** Describes a cluster and its Prometheus. */
 export interface ClusterSetup
   extends ClusterStackOptions,
-    Pick<Fault, 'links' | 'tokenMs' | 'overrides' | 'prepare'> {
+    Pick<Fault, 'links' | 'overrides' | 'prepare'> {
   /** The default is three, or two with a quorum device. */
   readonly nodes?: number;
+  /** Whether corosync.conf has `two_node`. */
+  readonly twoNode?: boolean;
   /** The interval of our job and of `global`. The default is the shipped one. */
   readonly intervalSeconds?: number;
   /** The intervals of an existing `global`, to which the operator adds our job and rules. */
@@ -53,7 +55,7 @@ export async function withMonitoredCluster<T>(
   const lab = await Lab.up({
     nodes: setup.nodes ?? (qdevice ? 2 : 3),
     links: setup.links ?? (transport ? 1 : 2),
-    ...(setup.tokenMs && { configure: useTokenTimeout(setup.tokenMs) }),
+    ...(setup.twoNode && { configure: enableTwoNode }),
     ...(transport && { configure: useTransport(transport) }),
     ...(qdevice && { configure: addQdevice }),
   });

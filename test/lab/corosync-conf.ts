@@ -44,8 +44,6 @@ export const useTransport =
   (text: string): string =>
     text.replace('transport: knet', `transport: ${transport}`);
 
-/** Returns an edit of corosync.conf that sets the token timeout. */
-export const useTokenTimeout =
-  (timeoutMs: number) =>
-  (text: string): string =>
-    text.replace('version: 2', `$&\n  token: ${timeoutMs}`);
+/** Adds `two_node` to the text of a corosync.conf. */
+export const enableTwoNode = (text: string): string =>
+  text.replace('corosync_votequorum', '$&\n  two_node: 1');

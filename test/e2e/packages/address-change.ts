@@ -31,6 +31,7 @@ export async function testAddressChange(): Promise<void> {
       const machine = new Machine('trixie', 'full');
       machines.push(machine);
       machine.write(CONFIG_FILE, formatConfig([1, 2, 3]));
+      machine.copy('test/lab/fence-device', '/usr/sbin/fence_legacy');
       machine.copy(findPackage('deb'), '/root/exporter.deb');
       run('systemctl', `--root=${machine.root}`, 'disable', 'corosync', 'pacemaker');
       await machine.boot();
@@ -96,6 +97,6 @@ async function changeAddress(
   for (const node of [one, two])
     doesNotMatch(
       node.sh(`journalctl -u corosync -u pacemaker ${since}`),
-      /non-primary component|for fencing|stop operation for web/,
+      /non-primary component|Scheduling node .* for fencing|stop operation for web/,
     );
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { enableTwoNode } from '../../lab/corosync-conf.ts';
 import {
   addRoundTripDelay,
   dropIncomingPackets,
@@ -18,9 +19,6 @@ const SLOW_NODE3 = 'firing CorosyncLinkSlow node link=0 node=node3';
 const SHOW_PINGS = `corosync-cmapctl -m stats stats.knet | grep -E 'tx_ping_packets|rx_pong_packets|down_count'`;
 const formatLogSearch = (cluster: ObservedLabCluster, nodeid: number): string =>
   `grep -E 'link: . is down|Token has not|not scheduled|Members (left|joined)' ${cluster.lab.node(nodeid).logFile} | tail -20`;
-
-const enableTwoNode = (text: string): string =>
-  text.replace('corosync_votequorum', 'corosync_votequorum\n  two_node: 1');
 
 const enableEncryption = (text: string): string =>
   text.replace(/secauth: off[^}]*/, `secauth: on\n  key: ${'lab'.repeat(60)}\n`);

@@ -17,7 +17,7 @@ import {
 const NOT_RUNNING = 'PacemakerNotRunning';
 const PAGE_SECONDS = 120 + DELIVERY_SECONDS;
 const NODE_IDS = [1, 2];
-const SETUP = { nodes: 2, pacemaker: true };
+const SETUP = { nodes: 2, twoNode: true, pacemaker: true };
 
 /** Asks the agent: ocf:pacemaker:Dummy runs while its state file exists. */
 const isServiceRunning = ({ lab }: ClusterStack): boolean =>
