@@ -54,7 +54,7 @@ test('a report has the documented outputs of the helpers and the state, and no o
   const outputs = (
     readFileSync('helpers/README.md', 'utf8').match(/(?<=\.service` \|).*/g) ?? []
   )
-    .flatMap((cell) => cell.match(/[\w.]+/g) ?? [])
+    .flatMap((cell) => cell.match(/[\w.-]+/g) ?? [])
     // This is a socket.
     .filter((name) => name !== 'questions');
   const state = [HISTORY_FILE_NAME, 'problems', 'reboot-lock', 'drbd'];
