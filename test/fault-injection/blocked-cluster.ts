@@ -16,8 +16,8 @@ export const blockedByPacketLoss: Fault = {
   // The loss can also cost any node its membership for a moment.
   allowedAlerts: ['CorosyncNodeDroppingOut', 'CorosyncQuorumInterrupted'],
   firesWithinSeconds: 300,
-  // A recurring fault of the network ends after five times its usual gap.
-  resolvesWithinSeconds: 900,
+  // A recurring fault of the network ends after five times its usual gap, which can be the whole run.
+  resolvesWithinSeconds: 5 * 360,
   async inject({ lab }) {
     measureBlockedShare = await startCpgClients(lab);
     repairNetwork = await dropIncomingPackets(lab, { nodeid: 3, link: 0 }, 18);
