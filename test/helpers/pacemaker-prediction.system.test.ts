@@ -41,7 +41,7 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
   if (inBackground.includes('state="deferred"')) await helper.publishRequestedProof();
   const corosync = buildCluster();
   const { state, blockedResources, failoverBlockers } = await new PacemakerStatusReader(
-    (name) => ({ text: read(name), ageMs: 0 }),
+    (name) => ({ text: name === 'savedCib' ? '' : read(name), ageMs: 0 }),
   ).report(corosync);
   const peer = {
     quorate: true,

@@ -203,6 +203,10 @@ test('a resource that waits for a pending node is down, not starting', () => {
   );
   cluster.settle();
   expect(cluster.getStatus('web')).toMatchObject(
-    expectedStatus('stopped', { kind: 'offline', nodes: ['node2'] }),
+    expectedStatus('stopped', {
+      kind: 'offline',
+      nodes: ['node2'],
+      pendingNodes: ['node2'],
+    }),
   );
 });
