@@ -22,6 +22,12 @@ const NODE3_VANISHED = 'CorosyncNodeVanished node3';
 /** When a split into three heals, two nodes can have quorum a second before the third. */
 const LATE_TO_REJOIN = ['CorosyncNodeWithoutQuorum', 'CorosyncNodeMissing'];
 
+/**
+ * Each cycle of flapQuorum() takes about 25 s, and blocks the clients of all nodes for eight of
+ * them. This alert fires if enough consecutive reads fall into those membership changes.
+ */
+const RECURRING_CHANGES = 'CorosyncSyncStuck';
+
 /** Replaces a text in corosync.conf on these nodes, and reloads the configuration. */
 const editAndReload = (
   site: ClusterStack,
@@ -156,6 +162,7 @@ export const corosyncFaults = {
       // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
       'CorosyncQuorumLost',
       ...LATE_TO_REJOIN,
+      RECURRING_CHANGES,
       'CorosyncNetworkTrouble',
       'CorosyncNodeUnresponsive',
       'CorosyncNodeDroppingOut',
@@ -170,6 +177,7 @@ export const corosyncFaults = {
     allowedAlerts: [
       // It needs the latest scrapes of node3 and of a peer to fall into an outage.
       'CorosyncNodeWithoutQuorum node3',
+      RECURRING_CHANGES,
       'CorosyncNetworkTrouble',
       'CorosyncNodeUnresponsive node3',
     ],
