@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
@@ -117,6 +118,7 @@ export function removeLab(state: LabState): void {
     for (const pid of pids) sendSignal(pid, 'SIGKILL');
   }
   removeNetwork(id);
+  unmountBelow(state.directory);
   // The state file goes last, so that another process can finish an interrupted removal.
   for (const path of [
     getSharedMemoryPath(id),
@@ -125,6 +127,15 @@ export function removeLab(state: LabState): void {
   ])
     rmSync(path, { recursive: true, force: true });
   ownedLabs.delete(id);
+}
+
+/** Unmounts the file systems that an interrupted test has left in a directory. */
+function unmountBelow(directory: string): void {
+  const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n');
+  for (const mount of mounts.reverse()) {
+    const [, target = ''] = mount.split(' ');
+    if (target.startsWith(`${directory}/`)) execFileSync('umount', ['--lazy', target]);
+  }
 }
 
 function writeLabState(state: LabState): void {
