@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { findUndocumentedValues } from '../support/label-values.ts';
+import { LATEST_RELEASE } from '../support/releases.ts';
 import { formatWithAndWithoutCache } from './golden/adapter.ts';
 import { TestCluster } from './golden/cluster.ts';
 import { findDifferences } from './golden/compare.ts';
@@ -10,8 +11,6 @@ import { type Scenario, scenarios } from './golden/scenarios.ts';
 // Runs the exporter through the scenarios in which the releases were recorded, and
 // compares everything that it serves, saves and sends. See golden/README.md.
 
-/** The release that applies where the releases differ. */
-const LATEST_RELEASE = '1.2.2';
 /** The release that is being recorded, if any. */
 const recordedVersion = process.env.GOLDEN_RECORD;
 

@@ -1,7 +1,9 @@
 // Tests the deb and the rpm on Debian 12 and 13 with a booted systemd, the npm package, and
 // the container image: npm run test:packages [-- PART...]
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
+
 import { execFileSync } from 'node:child_process';
+import { listReleasesSince } from '../support/releases.ts';
 import { testAddressChange } from './packages/address-change.ts';
 import { testAnsibleRole } from './packages/ansible-role.ts';
 import { testBugReport } from './packages/bug-report.ts';
@@ -17,39 +19,28 @@ import { testRunbooks } from './packages/runbooks.ts';
 import { testStoppedPacemaker } from './packages/stopped-pacemaker.ts';
 import { testWatchdog } from './packages/watchdog.ts';
 
-const parts: Readonly<Record<string, () => Promise<void>>> = {
+type Part = () => Promise<void>;
+
+// Releases before 0.4.0 do not save the event history, which a rolling upgrade must keep.
+// Instead of an upgrade from 0.4.0, test/history/store.test.ts reads its history file. The
+// parts mixed-versions and deb-bookworm cover the peer reports and the package of 0.1.0.
+const upgradeParts = listReleasesSince('0.5.0').flatMap((release) =>
+  (['bookworm', 'trixie'] as const).map((suite): [string, Part] => [
+    `upgrade-${release}-${suite}`,
+    () => testRollingUpgrade(suite, release),
+  ]),
+);
+
+const parts: Readonly<Record<string, Part>> = {
   npm: testNpmPackage,
-  'mixed-versions': () => testMixedVersions('firstPackaged'),
-  'deb-bookworm': () => testDeb('bookworm', 'minimal', 'firstPackaged'),
+  'mixed-versions': () => testMixedVersions('0.1.0'),
+  'deb-bookworm': () => testDeb('bookworm', 'minimal', '0.1.0'),
   'deb-trixie': () => testDeb('trixie', 'full', '0.6.0'),
   'dnf-bookworm': () => testRpm('bookworm', 'dnf'),
   'dnf-trixie': () => testRpm('trixie', 'dnf'),
   'zypper-bookworm': () => testRpm('bookworm', 'zypper'),
   'zypper-trixie': () => testRpm('trixie', 'zypper'),
-  'upgrade-0.5.0-bookworm': () => testRollingUpgrade('bookworm', '0.5.0'),
-  'upgrade-0.5.0-trixie': () => testRollingUpgrade('trixie', '0.5.0'),
-  'upgrade-0.6.0-bookworm': () => testRollingUpgrade('bookworm', '0.6.0'),
-  'upgrade-0.6.0-trixie': () => testRollingUpgrade('trixie', '0.6.0'),
-  'upgrade-0.7.0-bookworm': () => testRollingUpgrade('bookworm', '0.7.0'),
-  'upgrade-0.7.0-trixie': () => testRollingUpgrade('trixie', '0.7.0'),
-  'upgrade-0.8.0-bookworm': () => testRollingUpgrade('bookworm', '0.8.0'),
-  'upgrade-0.8.0-trixie': () => testRollingUpgrade('trixie', '0.8.0'),
-  'upgrade-0.9.0-bookworm': () => testRollingUpgrade('bookworm', '0.9.0'),
-  'upgrade-0.9.0-trixie': () => testRollingUpgrade('trixie', '0.9.0'),
-  'upgrade-1.0.0-bookworm': () => testRollingUpgrade('bookworm', '1.0.0'),
-  'upgrade-1.0.0-trixie': () => testRollingUpgrade('trixie', '1.0.0'),
-  'upgrade-1.0.1-bookworm': () => testRollingUpgrade('bookworm', '1.0.1'),
-  'upgrade-1.0.1-trixie': () => testRollingUpgrade('trixie', '1.0.1'),
-  'upgrade-1.0.2-bookworm': () => testRollingUpgrade('bookworm', '1.0.2'),
-  'upgrade-1.0.2-trixie': () => testRollingUpgrade('trixie', '1.0.2'),
-  'upgrade-1.1.0-bookworm': () => testRollingUpgrade('bookworm', '1.1.0'),
-  'upgrade-1.1.0-trixie': () => testRollingUpgrade('trixie', '1.1.0'),
-  'upgrade-1.2.0-bookworm': () => testRollingUpgrade('bookworm', '1.2.0'),
-  'upgrade-1.2.0-trixie': () => testRollingUpgrade('trixie', '1.2.0'),
-  'upgrade-1.2.1-bookworm': () => testRollingUpgrade('bookworm', '1.2.1'),
-  'upgrade-1.2.1-trixie': () => testRollingUpgrade('trixie', '1.2.1'),
-  'upgrade-1.2.2-bookworm': () => testRollingUpgrade('bookworm', '1.2.2'),
-  'upgrade-1.2.2-trixie': () => testRollingUpgrade('trixie', '1.2.2'),
+  ...Object.fromEntries(upgradeParts),
   'changing-cluster': testChangingCluster,
   'bug-report': testBugReport,
   runbooks: testRunbooks,

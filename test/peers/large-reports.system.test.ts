@@ -1,15 +1,12 @@
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { formatHelperOutput, started, status } from '../collectors/proxmox/pve.ts';
 import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import { hasGitHistory } from '../support/releases.ts';
 
 const GUEST_COUNT = 2_000;
-
-/** Version 0.6.0 is built from the Git history, which a shallow clone lacks. */
-const hasHistory = spawnSync('git', ['cat-file', '-e', '7b4678c']).status === 0;
 
 let lab: Lab | undefined;
 afterAll(() => lab?.down());
@@ -28,7 +25,7 @@ function publishBlockedGuests(runDirectory: string): void {
   utimesSync(file, 0, Date.now() / 1000 + 3_600);
 }
 
-test.runIf(hasHistory)(
+test.runIf(hasGitHistory())(
   'a report above 16 KB reaches a current exporter, also after its restart, and 0.6.0 gets the shortened one',
   async () => {
     lab = await Lab.up({ nodes: 3 });

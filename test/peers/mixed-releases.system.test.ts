@@ -1,15 +1,12 @@
-import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { buildRelease } from '../lab/releases.ts';
+import { hasGitHistory } from '../support/releases.ts';
 
 const RELEASES = ['current', 'current', '0.7.0', '0.6.0'] as const;
 const NODE_IDS = [1, 2, 3, 4];
 const WAIT = { timeout: 150_000, interval: 1_000 };
-
-/** The releases are built from the Git history, which a shallow clone lacks. */
-const hasHistory = spawnSync('git', ['cat-file', '-e', '7b4678c']).status === 0;
 
 let lab: Lab;
 let exporters: Exporter[];
@@ -43,7 +40,7 @@ async function runMayReboot(id: number, ...args: string[]): Promise<string> {
   return `${code} ${stdout.trim()}`;
 }
 
-describe.runIf(hasHistory)('beside releases 0.7.0 and 0.6.0', () => {
+describe.runIf(hasGitHistory())('beside releases 0.7.0 and 0.6.0', () => {
   beforeAll(async () => {
     lab = await Lab.up({ nodes: 4, links: 2 });
     exporters = await Exporter.startOnAllNodes(

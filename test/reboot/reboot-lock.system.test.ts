@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { runMayRebootOnNode } from '../lab/may-reboot.ts';
 import type { Release } from '../lab/releases.ts';
+import { hasGitHistory } from '../support/releases.ts';
 
 const NODE_IDS = [1, 2, 3];
 
@@ -126,10 +126,7 @@ test('a holder that is shutting down blocks the others even without the lock, an
   await expectHolder(undefined);
 });
 
-/** Version 0.6.0 is built from the Git history, which a shallow clone lacks. */
-const hasHistory = spawnSync('git', ['cat-file', '-e', '7b4678c']).status === 0;
-
-test.runIf(hasHistory)(
+test.runIf(hasGitHistory())(
   'next to version 0.6.0, a dry run takes no lock, and a release ends it everywhere',
   async () => {
     await stopExporter(3);

@@ -1,4 +1,5 @@
 import { CsError, VotequorumFlag } from '../../../src/index.ts';
+import { listReleasesSince } from '../../support/releases.ts';
 import type { ClusterOptions, TestCluster } from './cluster.ts';
 import { LOCK_GROUP } from './fake-corosync.ts';
 import { slowProblems } from './legacy-phrases.ts';
@@ -390,17 +391,8 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...shortDelayScenarios,
   ...Object.entries(transitionScenarios),
   [UPGRADE_SOURCE, upgradeSource],
-  ...createUpgradeScenarios('0.5.0'),
-  ...createUpgradeScenarios('0.6.0'),
-  ...createUpgradeScenarios('0.7.0'),
-  ...createUpgradeScenarios('0.8.0'),
-  ...createUpgradeScenarios('0.9.0'),
-  ...createUpgradeScenarios('1.0.0'),
-  ...createUpgradeScenarios('1.0.1'),
-  ...createUpgradeScenarios('1.0.2'),
-  ...createUpgradeScenarios('1.1.0'),
-  ...createUpgradeScenarios('1.2.0'),
-  ...createUpgradeScenarios('1.2.1'),
-  ...createUpgradeScenarios('1.2.2'),
+  // Earlier releases need no recording. ../released.txt lists their metrics and state keys,
+  // and test/history/store.test.ts reads the history of 0.4.0, the first release to save it.
+  ...listReleasesSince('0.5.0').flatMap(createUpgradeScenarios),
   ...Object.entries(lockScenarios),
 ];

@@ -1,9 +1,10 @@
 import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
 import { findDeadLinks } from '../../support/links.ts';
+import type { PastRelease } from '../../support/releases.ts';
 import { isUp, testRemoval, testUpgrades } from './lifecycle.ts';
 import { Machine } from './machine.ts';
-import { type EarlierRelease, findPackage } from './releases.ts';
+import { findPackage } from './releases.ts';
 import { step } from './steps.ts';
 import type { Suite, Variant } from './systems.ts';
 
@@ -13,7 +14,7 @@ const HISTORY_FILE = join('/var/lib/corosync-exporter', 'story');
 export async function testDeb(
   suite: Suite,
   variant: Variant,
-  release: EarlierRelease,
+  release: PastRelease,
 ): Promise<void> {
   console.log(`The deb on ${suite}`);
   const machine = new Machine(suite, variant);

@@ -1,10 +1,11 @@
 import { resolve } from 'node:path';
 import { Lab } from '../../lab/lab.ts';
-import { buildRelease, type EarlierRelease } from './releases.ts';
+import type { PastRelease } from '../../support/releases.ts';
+import { buildRelease } from './releases.ts';
 import { step } from './steps.ts';
 
 /** Checks that an earlier exporter and this one exchange peer reports. */
-export async function testMixedVersions(release: EarlierRelease): Promise<void> {
+export async function testMixedVersions(release: PastRelease): Promise<void> {
   console.log('An earlier exporter beside this one');
   const lab = await Lab.up({ nodes: 2 });
   try {

@@ -1,5 +1,6 @@
 import { deepStrictEqual, notStrictEqual, strictEqual } from 'node:assert/strict';
 import type { Labels } from '../../lab/prometheus.ts';
+import type { PastRelease } from '../../support/releases.ts';
 import {
   type Cluster,
   crashCorosync,
@@ -100,24 +101,14 @@ const SINCE_0_7_0: Expectations = {
   crashAlert: 'CorosyncDown node2',
 };
 
+const SINCE_1_0_0: Expectations = {
+  ...SINCE_0_7_0,
+  holdsLock: true,
+  sendsNoNotification: true,
+};
+
 // The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
-const RELEASES: Readonly<
-  Record<
-    | '0.5.0'
-    | '0.6.0'
-    | '0.7.0'
-    | '0.8.0'
-    | '0.9.0'
-    | '1.0.0'
-    | '1.0.1'
-    | '1.0.2'
-    | '1.1.0'
-    | '1.2.0'
-    | '1.2.1'
-    | '1.2.2',
-    Expectations
-  >
-> = {
+const BEFORE_1_0_0: Readonly<Partial<Record<PastRelease, Expectations>>> = {
   '0.5.0': {
     settings: COMMON_SETTINGS,
     effects: COMMON_EFFECTS,
@@ -171,22 +162,15 @@ const RELEASES: Readonly<
       firesDuringRestart: 'CorosyncAlertUnconfirmed',
     },
   },
-  '1.0.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
-  '1.0.1': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
-  '1.0.2': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
-  '1.1.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
-  '1.2.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
-  '1.2.1': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
-  '1.2.2': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
 };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
 export async function testRollingUpgrade(
   suite: Suite,
-  release: keyof typeof RELEASES,
+  release: PastRelease,
 ): Promise<void> {
   console.log(`Upgrade of a cluster from ${release} on ${suite}`);
-  const expected = RELEASES[release];
+  const expected = BEFORE_1_0_0[release] ?? SINCE_1_0_0;
   const earlierPackage = findPackage('deb', release);
   await withCluster(suite, async (cluster) => {
     const [one, two] = cluster;

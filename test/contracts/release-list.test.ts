@@ -1,0 +1,32 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import {
+  hasGitHistory,
+  PAST_RELEASES,
+  type PastRelease,
+  RELEASE_COMMITS,
+} from '../support/releases.ts';
+
+// The compatibility tests cover only the releases that are recorded. See docs/releasing.md.
+
+const readReleasedFile = (release: PastRelease, path: string): string =>
+  execFileSync('git', ['show', `${RELEASE_COMMITS[release]}:${path}`], {
+    encoding: 'utf8',
+  });
+
+test('every version in the changelog is recorded, except perhaps the newest', () => {
+  const headings = readFileSync('CHANGELOG.md', 'utf8').matchAll(
+    /^## (\d+\.\d+\.\d+)/gm,
+  );
+  const versions = Array.from(headings, ([, version]) => version).reverse();
+  // A version is recorded only after its release, because that needs its commit.
+  const count = Math.max(versions.length - 1, PAST_RELEASES.length);
+  expect(PAST_RELEASES).toEqual(versions.slice(0, count));
+});
+
+describe.runIf(hasGitHistory()).each(PAST_RELEASES)('release %s', (release) => {
+  test('its commit has that version', () => {
+    expect(JSON.parse(readReleasedFile(release, 'package.json')).version).toBe(release);
+  });
+});
