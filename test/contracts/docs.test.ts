@@ -18,7 +18,8 @@ import {
   toAnchor,
 } from '../support/links.ts';
 import { slowTest } from '../support/quick-run.ts';
-import { alertingFiles } from '../support/rule-files.ts';
+import { PAST_RELEASES } from '../support/releases.ts';
+import { findAlertingFiles } from '../support/rule-files.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const read = (file: string): string => readFileSync(file, 'utf8');
@@ -34,7 +35,9 @@ const documents = [
   ...guides,
 ];
 const dashboards = [clusterDashboard, overviewDashboard, servicesDashboard];
-const allRuleFiles = Object.values(alertingFiles).flatMap(({ rules }) => rules);
+const allRuleFiles = (['current', ...PAST_RELEASES] as const).flatMap(
+  (release) => findAlertingFiles(release).rules,
+);
 const metricUsers = [
   ...allRuleFiles,
   ...dashboards.map(({ uid }) => `dashboards/${uid}.json`),

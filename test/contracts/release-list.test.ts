@@ -7,13 +7,25 @@ import {
   type PastRelease,
   RELEASE_COMMITS,
 } from '../support/releases.ts';
+import { findAlertingFiles } from '../support/rule-files.ts';
 
 // The compatibility tests cover only the releases that are recorded. See docs/releasing.md.
 
+const runGit = (...args: string[]): string =>
+  execFileSync('git', args, { encoding: 'utf8' });
+
 const readReleasedFile = (release: PastRelease, path: string): string =>
-  execFileSync('git', ['show', `${RELEASE_COMMITS[release]}:${path}`], {
-    encoding: 'utf8',
-  });
+  runGit('show', `${RELEASE_COMMITS[release]}:${path}`);
+
+/** Lists the paths in the directory `config` of a release. */
+const listReleasedConfig = (release: PastRelease): string[] =>
+  runGit('ls-tree', '--name-only', RELEASE_COMMITS[release], 'config/').split('\n');
+
+/** Removes the project's address, which `npm run addresses` rewrites in the rules of 0.6.0. */
+const omitAddress = (text: string): string =>
+  text.replace(/https:\S*\/blob\/main\//g, '');
+
+const readCopy = (path: string): string => omitAddress(readFileSync(path, 'utf8'));
 
 test('every version in the changelog is recorded, except perhaps the newest', () => {
   const headings = readFileSync('CHANGELOG.md', 'utf8').matchAll(
@@ -28,5 +40,16 @@ test('every version in the changelog is recorded, except perhaps the newest', ()
 describe.runIf(hasGitHistory()).each(PAST_RELEASES)('release %s', (release) => {
   test('its commit has that version', () => {
     expect(JSON.parse(readReleasedFile(release, 'package.json')).version).toBe(release);
+  });
+
+  test('the stored rules and routes are those that it shipped', () => {
+    const { rules, alertmanager } = findAlertingFiles(release);
+    const shippedRules = listReleasedConfig(release).filter((path) =>
+      path.startsWith('config/alerts'),
+    );
+    const shipped = [...shippedRules, 'config/alertmanager.yml'];
+    expect([...rules, alertmanager].map(readCopy)).toEqual(
+      shipped.map((path) => omitAddress(readReleasedFile(release, path))),
+    );
   });
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { alertingFiles } from '../support/rule-files.ts';
+import { findAlertingFiles } from '../support/rule-files.ts';
 import type { Release } from './releases.ts';
 
 /** A receiver in alertmanager.yml: its `name`, and lists such as `slack_configs`. */
@@ -14,7 +14,7 @@ export interface AlertmanagerConfig {
 
 /** Reads the configuration that a release ships, with all example receivers uncommented. */
 export function readShippedConfig(release: Release = 'current'): AlertmanagerConfig {
-  const text = readFileSync(alertingFiles[release].alertmanager, 'utf8');
+  const text = readFileSync(findAlertingFiles(release).alertmanager, 'utf8');
   const examples = /^ {4}# \w+_configs:.*\n( {4}# {3}.*\n)*/gm;
   return parse(text.replace(examples, (lines) => lines.replace(/^ {4}# /gm, '    ')));
 }

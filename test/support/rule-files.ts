@@ -1,58 +1,29 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { PastRelease } from './releases.ts';
 
 const RELEASED = 'test/contracts/released-rules';
 
 /** The alert rules that operators load into Prometheus. */
 export const ruleFiles = ['config/alerts.yml'];
 
-/** The rules and the Alertmanager configuration that a release has shipped. */
-export const alertingFiles = {
-  current: { rules: ruleFiles, alertmanager: 'config/alertmanager.yml' },
-  '1.2.2': {
-    rules: [`${RELEASED}/1.2.2/alerts.yml`],
-    alertmanager: `${RELEASED}/1.2.2/alertmanager.yml`,
-  },
-  '1.2.0': {
-    rules: [`${RELEASED}/1.2.0/alerts.yml`],
-    alertmanager: `${RELEASED}/1.2.0/alertmanager.yml`,
-  },
-  '1.1.0': {
-    rules: [`${RELEASED}/1.1.0/alerts.yml`],
-    alertmanager: `${RELEASED}/1.1.0/alertmanager.yml`,
-  },
-  '1.0.2': {
-    rules: [`${RELEASED}/1.0.2/alerts.yml`],
-    alertmanager: `${RELEASED}/1.0.2/alertmanager.yml`,
-  },
-  '1.0.1': {
-    rules: [`${RELEASED}/1.0.1/alerts.yml`],
-    alertmanager: `${RELEASED}/1.0.1/alertmanager.yml`,
-  },
-  '1.0.0': {
-    rules: [`${RELEASED}/1.0.0/alerts.yml`],
-    alertmanager: `${RELEASED}/1.0.0/alertmanager.yml`,
-  },
-  '0.9.0': {
-    rules: [`${RELEASED}/0.9.0/alerts.yml`],
-    alertmanager: `${RELEASED}/0.9.0/alertmanager.yml`,
-  },
-  '0.8.0': {
-    rules: [`${RELEASED}/0.8.0/alerts.yml`],
-    alertmanager: `${RELEASED}/0.8.0/alertmanager.yml`,
-  },
-  '0.7.0': {
-    rules: [`${RELEASED}/0.7.0/alerts.yml`],
-    alertmanager: `${RELEASED}/0.7.0/alertmanager.yml`,
-  },
-  '0.6.0': {
-    rules: ['config/legacy-alerts-0.6.0.yml'],
-    alertmanager: `${RELEASED}/0.6.0/alertmanager.yml`,
-  },
-  '0.5.0': {
-    rules: readdirSync(`${RELEASED}/0.5.0`)
-      .filter((name) => name.startsWith('alerts'))
-      .map((name) => join(RELEASED, '0.5.0', name)),
-    alertmanager: `${RELEASED}/0.5.0/alertmanager.yml`,
-  },
-};
+/** The paths of the rules and the Alertmanager configuration that a release has shipped. */
+interface AlertingFiles {
+  readonly rules: readonly string[];
+  readonly alertmanager: string;
+}
+
+/** Finds the alerting files of the working tree, or the stored copies of a release. */
+export function findAlertingFiles(release: 'current' | PastRelease): AlertingFiles {
+  if (release === 'current')
+    return { rules: ruleFiles, alertmanager: 'config/alertmanager.yml' };
+  const directory = join(RELEASED, release);
+  const alertmanager = join(directory, 'alertmanager.yml');
+  // The packages still ship these rules, so they need no copy.
+  if (release === '0.6.0')
+    return { rules: ['config/legacy-alerts-0.6.0.yml'], alertmanager };
+  const rules = readdirSync(directory)
+    .filter((name) => name.startsWith('alerts'))
+    .map((name) => join(directory, name));
+  return { rules, alertmanager };
+}

@@ -9,7 +9,7 @@ import {
   formatProblemImpact,
   formatProblemSummary,
 } from '../../../exporter/model/problem.ts';
-import { alertingFiles, ruleFiles } from '../../support/rule-files.ts';
+import { findAlertingFiles, ruleFiles } from '../../support/rule-files.ts';
 import { createSample, expose, keep, NODE1_ISOLATED } from './check-series.ts';
 import {
   readRules,
@@ -126,8 +126,8 @@ const RELEASED_LABELS: Readonly<Record<string, string>> = {
 slowTest(
   'all 41 alerts of 0.5.0 fire with their released name, severity and labels',
   async () => {
-    const released = alertingFiles['0.5.0'].rules
-      .flatMap(readRules)
+    const released = findAlertingFiles('0.5.0')
+      .rules.flatMap(readRules)
       .filter(({ alert }) => alert);
     expect(released.map(({ alert }) => alert).sort()).toEqual(
       Object.keys(RELEASED_LABELS).sort(),

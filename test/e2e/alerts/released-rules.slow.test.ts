@@ -2,8 +2,10 @@ import { vi } from 'vitest';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { createDemoPacemakerReader } from '../../../exporter/demo/simulated-pacemaker.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
+import type { Release } from '../../lab/releases.ts';
 import { createScraper } from '../../support/expose-text.ts';
-import { alertingFiles } from '../../support/rule-files.ts';
+import { PAST_RELEASES } from '../../support/releases.ts';
+import { findAlertingFiles } from '../../support/rule-files.ts';
 import { expectFiring, parseExposition, type Series, test } from './promtool.ts';
 
 /** Returns the series of the demo's node1, after ten minutes with only these members. */
@@ -23,36 +25,36 @@ async function exposeDemo(...members: number[]): Promise<Series> {
   return parseExposition(text, 'node1');
 }
 
-test.each([
-  ['current', { CorosyncQuorumLost: 1 }],
-  ['1.2.0', { CorosyncQuorumLost: 1 }],
-  ['1.1.0', { CorosyncQuorumLost: 1 }],
-  ['1.0.2', { CorosyncQuorumLost: 1 }],
-  ['1.0.1', { CorosyncQuorumLost: 1 }],
-  ['1.0.0', { CorosyncQuorumLost: 1 }],
-  ['0.9.0', { CorosyncQuorumLost: 1 }],
-  ['0.8.0', { CorosyncQuorumLost: 1 }],
-  ['0.7.0', { CorosyncQuorumLost: 1 }],
-  ['0.6.0', { CorosyncProblem: 1 }],
-  ['0.5.0', { CorosyncQuorumLost: 1 }],
-] as const)('the %s rules report a lost quorum once', async (release, alerts) => {
-  expectFiring(alertingFiles[release].rules, await exposeDemo(1, 2), alerts);
+/** The number of firing alerts by name, for the releases whose rules differ from today's. */
+type EarlierAlerts = Readonly<
+  Partial<Record<Release, Readonly<Record<string, number>>>>
+>;
+
+const RELEASES: readonly Release[] = ['current', ...PAST_RELEASES];
+
+const EARLIER_QUORUM_ALERTS: EarlierAlerts = { '0.6.0': { CorosyncProblem: 1 } };
+
+test.each(RELEASES)('the %s rules report a lost quorum once', async (release) => {
+  const alerts = EARLIER_QUORUM_ALERTS[release] ?? { CorosyncQuorumLost: 1 };
+  expectFiring(findAlertingFiles(release).rules, await exposeDemo(1, 2), alerts);
 });
 
 const NODE_ALERTS = { CorosyncNodeMissing: 1, CorosyncNodeVanished: 1 };
+const EARLIER_NODE_ALERTS: EarlierAlerts = {
+  '0.1.0': { CorosyncNodeMissing: 1 },
+  '0.2.0': { CorosyncNodeMissing: 1, PacemakerFailoverNotReady: 1 },
+  '0.3.0': { ...NODE_ALERTS, PacemakerFailoverNotReady: 1 },
+  '0.4.0': { ...NODE_ALERTS, PacemakerFailoverNotReady: 1 },
+  '0.5.0': { ...NODE_ALERTS, PacemakerFailoverNotReady: 1 },
+  '0.6.0': { CorosyncProblem: 2 },
+};
 
-test.each([
-  ['current', NODE_ALERTS],
-  ['1.2.0', NODE_ALERTS],
-  ['1.1.0', NODE_ALERTS],
-  ['1.0.2', NODE_ALERTS],
-  ['1.0.1', NODE_ALERTS],
-  ['1.0.0', NODE_ALERTS],
-  ['0.9.0', NODE_ALERTS],
-  ['0.8.0', NODE_ALERTS],
-  ['0.7.0', NODE_ALERTS],
-  ['0.6.0', { CorosyncProblem: 2 }],
-  ['0.5.0', { ...NODE_ALERTS, PacemakerFailoverNotReady: 1 }],
-] as const)('the %s rules report a node that has crashed', async (release, alerts) => {
-  expectFiring(alertingFiles[release].rules, await exposeDemo(1, 2, 3, 4), alerts, 25);
+test.each(RELEASES)('the %s rules report a node that has crashed', async (release) => {
+  const alerts = EARLIER_NODE_ALERTS[release] ?? NODE_ALERTS;
+  expectFiring(
+    findAlertingFiles(release).rules,
+    await exposeDemo(1, 2, 3, 4),
+    alerts,
+    25,
+  );
 });

@@ -1,5 +1,6 @@
 import type { Alert } from '../../lab/prometheus.ts';
 import type { Release } from '../../lab/releases.ts';
+import { isBefore, PAST_RELEASES, type PastRelease } from '../../support/releases.ts';
 import { corosyncFaults } from '../corosync-faults.ts';
 import type { Fault } from '../fault.ts';
 import { pacemakerFaults } from '../pacemaker-faults.ts';
@@ -98,17 +99,16 @@ const createOldExportersScenario = (
 });
 
 /** Tests the rules and routes of a release, and the current templates if it has used any. */
-const createOldRulesScenario = (
-  rules: Release,
-  alert: string,
-  usesTemplates = false,
-): NotificationScenario => ({
+const createOldRulesScenario = (rules: PastRelease): NotificationScenario => ({
   name: `compatibility: rules and routes of ${rules}`,
   estimatedSeconds: 120,
   setup: { rules },
   lacksTexts: true,
   async play(cluster) {
     const { site, alertmanagers } = cluster;
+    const alert =
+      rules === '0.6.0' ? 'CorosyncProblem node1 has no quorum' : QUORUM_LOST;
+    const usesTemplates = !isBefore(rules, '0.8.0');
     const expectMessage = (pattern: RegExp, limitSeconds: number): Promise<void> =>
       expectWithin(cluster, limitSeconds, `a message that matches ${pattern}`, () =>
         (alertmanagers.get('shipped')?.listMessages('telegram') ?? []).some(
@@ -132,17 +132,12 @@ const onAllNodes = (release: Release): readonly Release[] => [
 ];
 const MIXED: readonly Release[] = ['current', '0.6.0', '0.5.0'];
 
-/** The rules of each release with the current exporter, and the reverse. */
+/** The rules of each release with the current exporter, and old exporters with the current rules. */
 export const compatibilityScenarios: readonly NotificationScenario[] = [
-  createOldRulesScenario('0.5.0', QUORUM_LOST),
-  createOldRulesScenario('0.6.0', 'CorosyncProblem node1 has no quorum'),
-  createOldRulesScenario('0.7.0', QUORUM_LOST),
-  createOldRulesScenario('0.8.0', QUORUM_LOST, true),
-  createOldRulesScenario('0.9.0', QUORUM_LOST, true),
-  createOldRulesScenario('1.0.0', QUORUM_LOST, true),
-  createOldRulesScenario('1.0.2', QUORUM_LOST, true),
-  createOldRulesScenario('1.1.0', QUORUM_LOST, true),
-  createOldRulesScenario('1.2.0', QUORUM_LOST, true),
+  ...PAST_RELEASES.map(createOldRulesScenario),
+  // The rules have one fallback for exporters before 0.6.0, and one for 0.6.0. Later exporters
+  // have health checks, and 0.7.0 stands for them here. The rolling upgrades of test:packages
+  // run each of them with the current rules.
   ...[onAllNodes('0.5.0'), onAllNodes('0.6.0'), onAllNodes('0.7.0'), MIXED].map(
     (releases) => createOldExportersScenario(releases, QUORUM_FAULT, QUORUM_LOST),
   ),
