@@ -2,7 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
+  getPlaybookPath,
+  RELEASES_WITH_NEW_PLAYBOOK,
+} from '../support/playbook-files.ts';
+import {
   hasGitHistory,
+  isBefore,
   PAST_RELEASES,
   type PastRelease,
   RELEASE_COMMITS,
@@ -50,6 +55,19 @@ describe.runIf(hasGitHistory()).each(PAST_RELEASES)('release %s', (release) => {
     const shipped = [...shippedRules, 'config/alertmanager.yml'];
     expect([...rules, alertmanager].map(readCopy)).toEqual(
       shipped.map((path) => omitAddress(readReleasedFile(release, path))),
+    );
+  });
+
+  test('its playbook is stored, if it shipped one', () => {
+    const path = 'config/update-cluster.yml';
+    const shipped = listReleasedConfig(release).includes(path)
+      ? readReleasedFile(release, path)
+      : undefined;
+    const lastChange = RELEASES_WITH_NEW_PLAYBOOK.findLast(
+      (each) => !isBefore(release, each),
+    );
+    expect(lastChange && readFileSync(getPlaybookPath(lastChange), 'utf8')).toBe(
+      shipped,
     );
   });
 });

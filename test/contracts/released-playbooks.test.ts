@@ -3,16 +3,15 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
+import {
+  getPlaybookPath,
+  RELEASES_WITH_NEW_PLAYBOOK,
+} from '../support/playbook-files.ts';
 
 const STOP_COMMAND = 'ha-manager set vm:101 --state stopped   # stops the guest';
 
 test.each([
-  'test/contracts/released-playbooks/0.5.0.yml',
-  'test/contracts/released-playbooks/0.6.0.yml',
-  // It is also the playbook of 0.7.0.
-  'test/contracts/released-playbooks/0.8.0.yml',
-  // It is also the playbook of 1.0.0.
-  'test/contracts/released-playbooks/0.9.0.yml',
+  ...RELEASES_WITH_NEW_PLAYBOOK.map(getPlaybookPath),
   'config/update-cluster.yml',
 ])('%s takes the lock, and runs only the stop commands of an approval', (path) => {
   const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(

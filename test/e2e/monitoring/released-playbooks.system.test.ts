@@ -2,18 +2,19 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Lab } from '../../lab/lab.ts';
 import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
+import {
+  getPlaybookPath,
+  RELEASES_WITH_NEW_PLAYBOOK,
+} from '../../support/playbook-files.ts';
 import { RebootableNodes } from './rebootable-nodes.ts';
 
 const TIMEOUT_MS = 900_000;
 
 // Each playbook takes minutes, so CI leaves them out.
-test.runIf(process.env.RELEASED_PLAYBOOKS).each([
-  ['0.5.0', 'test/contracts/released-playbooks/0.5.0.yml'],
-  ['0.6.0', 'test/contracts/released-playbooks/0.6.0.yml'],
-  ['0.7.0 and 0.8.0', 'test/contracts/released-playbooks/0.8.0.yml'],
-])(
+test.runIf(process.env.RELEASED_PLAYBOOKS).each(RELEASES_WITH_NEW_PLAYBOOK)(
   'the unchanged playbook of %s reboots all nodes in turn',
-  async (_, playbook) => {
+  async (release) => {
+    const playbook = getPlaybookPath(release);
     execFileSync('bash', ['test/setup', 'ansible-core', 'openssh-server', 'sudo']);
     const lab = await Lab.up({ nodes: 3 });
     try {
