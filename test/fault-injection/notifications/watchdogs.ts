@@ -1,6 +1,7 @@
 import { cutPower } from '../../lab/cluster-stack.ts';
 import { pollUntil } from '../../lab/processes.ts';
 import type { Release } from '../../lab/releases.ts';
+import { LATEST_RELEASE } from '../../support/releases.ts';
 import {
   DELIVERY_SECONDS,
   expectDelivery,
@@ -116,8 +117,14 @@ const createSwitchFailure = (
 export const watchdogScenarios: readonly NotificationScenario[] = [
   createSwitchFailure('the first node', [1]),
   createSwitchFailure('the other nodes', [2, 3]),
+  // The rules of 1.2.0 began to match the exporter's sentences about a watchdog, which are frozen
+  // since. So the release before that and the latest one stand for the others.
   createSwitchFailure('the other nodes, and exporters of 1.1.0', [2, 3], '1.1.0'),
-  createSwitchFailure('the other nodes, and exporters of 1.2.0', [2, 3], '1.2.0'),
+  createSwitchFailure(
+    `the other nodes, and exporters of ${LATEST_RELEASE}`,
+    [2, 3],
+    LATEST_RELEASE,
+  ),
   createSwitchFailure('no node', []),
   {
     name: 'watchdog: Corosync crashes on all Proxmox VE nodes, with HA guests on the last two',
