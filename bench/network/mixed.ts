@@ -9,6 +9,7 @@ import type { Part } from './part.ts';
 /** Long enough to include one repetition of an unchanged report. */
 const MAX_MINUTES = 5;
 
+/** The last two releases without paced reports. Beside later ones, an exporter sends as usual. */
 const OLD_RELEASES: readonly Release[] = ['0.6.0', '0.7.0'];
 
 /** Builds the old releases. That blocks, so it must precede all measurements. */

@@ -8,7 +8,7 @@ import { tempDir } from '../support/temp-dir.ts';
 import { type Json, readRecording } from './golden/recordings.ts';
 
 // Every later version keeps what a release has offered. golden.slow.test.ts holds the exporter
-// to the recording of 0.6.0, and the first two tests here hold that recording to earlier
+// to the latest recording, and the first two tests here hold the recording of 0.6.0 to earlier
 // releases. test/http/app.test.ts covers the routes.
 
 /**

@@ -4,6 +4,8 @@ import { Lab } from '../lab/lab.ts';
 import { buildRelease } from '../lab/releases.ts';
 import { hasGitHistory } from '../support/releases.ts';
 
+// Since 0.8.0, exporters exchange the current kinds of message, so later releases need no
+// fallback. The golden tests receive a report of each release since 0.5.0.
 const RELEASES = ['current', 'current', '0.7.0', '0.6.0'] as const;
 const NODE_IDS = [1, 2, 3, 4];
 const WAIT = { timeout: 150_000, interval: 1_000 };
