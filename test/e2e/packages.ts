@@ -3,6 +3,7 @@
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { listReleasesSince } from '../support/releases.ts';
 import { testAddressChange } from './packages/address-change.ts';
 import { testAnsibleRole } from './packages/ansible-role.ts';
@@ -20,6 +21,8 @@ import { testStoppedPacemaker } from './packages/stopped-pacemaker.ts';
 import { testWatchdog } from './packages/watchdog.ts';
 
 type Part = () => Promise<void>;
+
+const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 // Releases before 0.4.0 do not save the event history, which a rolling upgrade must keep.
 // Instead of an upgrade from 0.4.0, test/history/store.test.ts reads its history file. The
@@ -63,6 +66,12 @@ if (unknown)
 execFileSync('npm', ['run', '--silent', 'package'], { stdio: 'inherit' });
 for (const [name, runPart] of Object.entries(parts)) {
   if (selected.length > 0 && !selected.includes(name)) continue;
+  if (name.startsWith(`upgrade-${version}-`)) {
+    console.log(
+      `Skipped ${name}: the working tree has the same version, so there is no upgrade`,
+    );
+    continue;
+  }
   const startedAtMs = Date.now();
   await runPart();
   console.log(`Passed ${name} in ${Math.round((Date.now() - startedAtMs) / 1000)} s`);
