@@ -21,6 +21,7 @@ export const RELEASE_COMMITS = {
   '1.2.0': '437ea639',
   '1.2.1': '1a1ac349',
   '1.2.2': '271e25fa',
+  '1.3.0': '34e42c33',
 } as const;
 
 /** A published version of this project. */
