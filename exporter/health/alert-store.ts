@@ -33,18 +33,25 @@ const RESTORE_WINDOW_SECONDS = 90;
  */
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
+/** Whether a saved timer of this age continues after a restart. */
+export const isOldEnoughToRestore = (activeSeconds: number): boolean =>
+  activeSeconds > MIN_RESTORED_SECONDS;
+
 /** Keeps the alert timers in the file `problems`, so that they survive a restart. */
 export class AlertTimerStore {
   readonly #file: string;
   readonly #loadedAt = getSeconds();
   readonly #restored: Map<string, SavedFailingCheckDuration>;
   #nextSaveAt = SAVE_INTERVAL_SECONDS;
+  #isWriting = false;
   #isFileEmpty = false;
+  /** The file may have a timer that would be restored, although its check has passed. */
+  #isFileMisleading = false;
 
   constructor(stateDirectory: string) {
     this.#file = join(stateDirectory, 'problems');
-    const timers = readTimers(this.#file).filter(
-      ({ activeSeconds }) => activeSeconds > MIN_RESTORED_SECONDS,
+    const timers = readTimers(this.#file).filter(({ activeSeconds }) =>
+      isOldEnoughToRestore(activeSeconds),
     );
     this.#restored = new Map(timers.map((timer) => [timer.key, timer]));
   }
@@ -60,15 +67,24 @@ export class AlertTimerStore {
     return continues ? this.#loadedAt - activeSeconds : undefined;
   }
 
-  /** Writes the timers in the background, at most every 30 seconds. */
-  save(listActive: () => readonly ProblemWithDuration[]): void {
-    if (getSeconds() < this.#nextSaveAt) return;
+  /**
+   * Writes the timers in the background, every 30 seconds. `hasOldFaultEnded` brings that forward,
+   * because the node can be rebooted right after a repair.
+   */
+  save(
+    listActive: () => readonly ProblemWithDuration[],
+    hasOldFaultEnded = false,
+  ): void {
+    this.#isFileMisleading ||= hasOldFaultEnded;
+    // A disk can hang, so only one write runs at a time.
+    if (this.#isWriting) return;
+    if (getSeconds() < this.#nextSaveAt && !this.#isFileMisleading) return;
+    this.#isFileMisleading = false;
     const active = listActive();
     // Running timers change with every write, and need a recent file to be restored. The age
     // of an empty file does not matter.
     if (active.length === 0 && this.#isFileEmpty) return;
-    // A disk can hang, so only one write runs at a time.
-    this.#nextSaveAt = Infinity;
+    this.#isWriting = true;
     void writeFile(`${this.#file}.new`, serializeAlertTimerFile(active))
       .then(() => rename(`${this.#file}.new`, this.#file))
       .then(() => {
@@ -77,6 +93,7 @@ export class AlertTimerStore {
       // The event history is on the same disk, and already logs that it is unwritable.
       .catch(() => {})
       .finally(() => {
+        this.#isWriting = false;
         this.#nextSaveAt = getSeconds() + SAVE_INTERVAL_SECONDS;
       });
   }

@@ -1,48 +1,24 @@
 import { type Alert, getProblemKey, type Problem } from '../model/problem.ts';
 import { memoizeByObjectIdentity } from '../util/memoize.ts';
 import { dropProblemsBeyondAlertLimit } from './alert-limit.ts';
-import type { AlertTimerStore } from './alert-store.ts';
+import { type AlertTimerStore, isOldEnoughToRestore } from './alert-store.ts';
+import {
+  type AlertTimer,
+  getInheritedStart,
+  getResumedStart,
+  hasDeferralEndedEarly,
+  hasExpired,
+  isActive,
+  isContinuedBy,
+  isDiscardedOnEntering,
+  type TimerPhase,
+  type TimerStage,
+} from './alert-timer.ts';
 import type { HealthCheckResults } from './evaluate.ts';
 import { getDisplayedFiringSeverity, sortBySeverity } from './severity.ts';
 
-/**
- * How long a health check must pass before its alert timer is discarded. A shorter recovery
- * keeps the timer, so flapping cannot hide a fault.
- */
-const FLAP_WINDOW_SECONDS = 90;
-/**
- * The longest time that an alert remains pending or firing while its health check cannot be
- * evaluated, or is inhibited by another one.
- */
-const MAX_HOLD_SECONDS = 300;
 /** How long after the end of an alert another can take over. Its inputs can arrive a read later. */
 const TAKEOVER_SECONDS = 45;
-/** The reboot lock expires on the monotonic clock, which can drift from its displayed time. */
-const DEFERRAL_TOLERANCE_MS = 5_000;
-
-/**
- * Tracks how long one problem has lasted, to decide when its alert fires. Times are in
- * seconds on the monotonic clock.
- */
-interface Timer {
-  /** The problem, as the health check last reported it. */
-  readonly problem: Problem;
-  readonly firstFailedAt: number;
-  readonly lastFailedAt: number;
-  /**
-   * When the health check was last seen failing, or could not be evaluated. The timer is
-   * discarded one flap window after this time.
-   */
-  readonly lastActiveAt: number;
-  /** The check has passed since it last failed, or the problem has got another delay and timer. */
-  readonly isResolved: boolean;
-  /** The check has passed since it last failed. */
-  readonly hasPassed: boolean;
-  /** The alert waits for the end of a planned absence. One that was firing before does not. */
-  readonly isDeferred: boolean;
-  /** The alert continues one that was firing, so it fires whatever its delay is now. */
-  readonly skipsDelay: boolean;
-}
 
 /**
  * Tracks how long each problem has lasted. A problem is a pending alert until its delay has
@@ -50,7 +26,7 @@ interface Timer {
  */
 export class AlertTracker {
   readonly #store: AlertTimerStore | undefined;
-  readonly #timers = new Map<string, Timer>();
+  readonly #timers = new Map<string, AlertTimer>();
 
   /**
    * Creates a tracker. With a `store`, the time that each problem has lasted survives a
@@ -66,72 +42,79 @@ export class AlertTracker {
     isUnknown,
   }: Pick<HealthCheckResults, 'problems' | 'isUnknown'>): Alert[] {
     const now = performance.now() / 1000;
-    this.#expireTimers(now);
-    const failing = this.#recordFailures(dropProblemsBeyondAlertLimit(problems), now);
-    const held = this.#holdOrResolve(failing, isUnknown, now);
-    this.#store?.save(() =>
-      Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({
-        problem,
-        activeSeconds: now - firstFailedAt,
-      })),
-    );
-    return sortBySeverity([
-      ...Array.from(failing.values(), (timer) => toAlert(timer, now, false)),
-      ...held.map((timer) => toAlert(timer, now, true)),
-    ]);
-  }
-
-  #expireTimers(now: number): void {
     for (const [key, timer] of this.#timers)
-      if (
-        now - timer.lastActiveAt > getFlapWindowSeconds(timer) ||
-        now - timer.lastFailedAt > MAX_HOLD_SECONDS
-      )
-        this.#timers.delete(key);
+      if (hasExpired(timer, now)) this.#timers.delete(key);
+    const failing = this.#recordFailures(dropProblemsBeyondAlertLimit(problems), now);
+    const { held, passed } = this.#advanceOtherTimers(failing, isUnknown, now);
+    this.#save(passed, now);
+    return sortBySeverity(
+      [...failing.values(), ...held].map((timer) => toAlert(timer, now)),
+    );
   }
 
   /** Starts or continues the timers of the failing checks, and returns them by their key. */
   #recordFailures(
     problems: readonly Problem[],
     now: number,
-  ): ReadonlyMap<string, Timer> {
-    const failing = new Map<string, Timer>();
-    let byProblem: ReadonlyMap<string, Timer> | undefined;
-    const findPredecessor = (problem: Problem): Timer | undefined => {
-      byProblem ??= this.#mapActiveTimersByProblem();
-      return byProblem.get(getProblemKey(problem));
-    };
-    const findInheritedStart = (problem: Problem): number | undefined => {
-      const previous = findPredecessor(problem);
-      if (previous === undefined) return this.#store?.findStartTime(problem);
-      const continues =
-        isFiring(previous) || previous.problem.forSeconds <= problem.forSeconds;
-      return continues ? previous.firstFailedAt : undefined;
+  ): ReadonlyMap<string, AlertTimer> {
+    const failing = new Map<string, AlertTimer>();
+    let activeByProblem: ReadonlyMap<string, AlertTimer> | undefined;
+    const findActiveTimer = (problem: Problem): AlertTimer | undefined => {
+      activeByProblem ??= this.#mapActiveTimersByProblem();
+      return activeByProblem.get(getProblemKey(problem));
     };
     for (const problem of problems) {
       if (problem.forSeconds === Infinity) continue;
       const key = getTimerKey(problem);
       if (failing.has(key)) continue;
-      const timer = this.#timers.get(key);
-      const previous =
-        timer?.isResolved === false ? timer : (findPredecessor(problem) ?? timer);
-      const start = timer ? getResumedStart(timer, now) : findInheritedStart(problem);
-      const restarts = previous && hasDeferralEndedEarly(previous, problem);
-      const wasFiring =
-        previous !== undefined && !previous.isResolved && isFiring(previous);
+      const found = this.#timers.get(key);
+      const own = found && isContinuedBy(found, problem, now) ? found : undefined;
+      const active = own && isActive(own) ? own : findActiveTimer(problem);
+      const startedAt = this.#findStart(problem, own, active, now) ?? now;
       failing.set(key, {
         problem,
-        firstFailedAt: restarts ? now : (start ?? now),
+        phase: 'failing',
+        stage: this.#findStage(problem, active, startedAt, now),
+        startedAt,
         lastFailedAt: now,
         lastActiveAt: now,
-        isResolved: false,
-        hasPassed: false,
-        isDeferred: problem.deferredUntil !== undefined && !wasFiring,
-        skipsDelay: wasFiring || this.#takesOver(problem, now),
       });
     }
     for (const [key, timer] of failing) this.#timers.set(key, timer);
     return failing;
+  }
+
+  #mapActiveTimersByProblem(): ReadonlyMap<string, AlertTimer> {
+    const active = [...this.#timers.values()].filter(isActive);
+    return new Map(active.map((timer) => [getProblemKey(timer.problem), timer]));
+  }
+
+  /**
+   * Returns the earlier time from which a problem's delay counts, if there is one. `own` is its
+   * timer for the current delay, and `active` the timer of its shown alert, under any delay.
+   */
+  #findStart(
+    problem: Problem,
+    own: AlertTimer | undefined,
+    active: AlertTimer | undefined,
+    now: number,
+  ): number | undefined {
+    const previous = active ?? own;
+    if (previous === undefined) return this.#store?.findStartTime(problem);
+    if (hasDeferralEndedEarly(previous, problem)) return undefined;
+    return own ? getResumedStart(own, now) : getInheritedStart(previous, problem);
+  }
+
+  #findStage(
+    problem: Problem,
+    active: AlertTimer | undefined,
+    startedAt: number,
+    now: number,
+  ): TimerStage {
+    if (active?.stage === 'firing') return 'firing';
+    if (problem.deferredUntil !== undefined) return 'deferred';
+    const isDue = now - startedAt >= problem.forSeconds;
+    return isDue || this.#takesOver(problem, now) ? 'firing' : 'pending';
   }
 
   /** Whether a problem with its default delay replaces an alert that has just been firing. */
@@ -139,94 +122,60 @@ export class AlertTracker {
     if (check.takesOverFrom === undefined || forSeconds !== check.forSeconds)
       return false;
     return [...this.#timers.values()].some(
-      (timer) =>
-        timer.problem.check.id === check.takesOverFrom &&
-        now - timer.lastActiveAt <= TAKEOVER_SECONDS &&
-        isFiring(timer),
+      ({ problem, stage, lastActiveAt }) =>
+        problem.check.id === check.takesOverFrom &&
+        stage === 'firing' &&
+        now - lastActiveAt <= TAKEOVER_SECONDS,
     );
   }
 
-  #mapActiveTimersByProblem(): ReadonlyMap<string, Timer> {
-    const active = [...this.#timers.values()].filter(({ isResolved }) => !isResolved);
-    return new Map(active.map((timer) => [getProblemKey(timer.problem), timer]));
-  }
-
-  /**
-   * Marks the alert timers whose health check now passes as resolved. Returns the timers
-   * whose alert stays pending or firing because the check cannot be evaluated or is
-   * inhibited.
-   */
-  #holdOrResolve(
-    failing: ReadonlyMap<string, Timer>,
+  /** Sets the phase of each timer that is not failing. Returns those that are held, or have just passed. */
+  #advanceOtherTimers(
+    failing: ReadonlyMap<string, AlertTimer>,
     isUnknown: HealthCheckResults['isUnknown'],
     now: number,
-  ): readonly Timer[] {
-    const held: Timer[] = [];
+  ): { readonly held: readonly AlertTimer[]; readonly passed: readonly AlertTimer[] } {
     let failingKeys: ReadonlySet<string> | undefined;
-    for (const [key, timer] of this.#timers) {
-      if (failing.has(key) || timer.hasPassed) continue;
-      const { problem } = timer;
-      // A problem that still fails, under another delay, has a new timer.
+    const findPhase = (timer: AlertTimer): TimerPhase => {
       failingKeys ??= new Set(
-        Array.from(failing.values(), (each) => getProblemKey(each.problem)),
+        Array.from(failing.values(), ({ problem }) => getProblemKey(problem)),
       );
-      const isFailing = failingKeys.has(getProblemKey(problem));
-      const hasPassed = !isFailing && !isUnknown(problem);
-      const isHeld = !isFailing && !hasPassed && !timer.isResolved;
-      if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
+      if (failingKeys.has(getProblemKey(timer.problem))) return 'replaced';
+      if (!isUnknown(timer.problem)) return 'passed';
+      return isActive(timer) ? 'held' : 'replaced';
+    };
+    const held: AlertTimer[] = [];
+    const passed: AlertTimer[] = [];
+    for (const [key, timer] of this.#timers) {
+      if (failing.has(key) || timer.phase === 'passed') continue;
+      const phase = findPhase(timer);
+      if (phase === 'passed') passed.push(timer);
+      if (isDiscardedOnEntering(timer, phase)) {
         this.#timers.delete(key);
-      } else if (isHeld) {
-        this.#timers.set(key, { ...timer, lastActiveAt: now });
-        held.push(timer);
+      } else if (phase === 'held') {
+        const next: AlertTimer = { ...timer, phase, lastActiveAt: now };
+        this.#timers.set(key, next);
+        held.push(next);
       } else {
-        this.#timers.set(key, { ...timer, isResolved: true, hasPassed });
+        this.#timers.set(key, { ...timer, phase });
       }
     }
-    return held;
+    return { held, passed };
   }
-}
 
-/**
- * Whether a problem has lasted for its alert delay, so that its alert fires. The time is
- * measured up to the last observed failure, so an alert cannot start firing while its check
- * cannot be evaluated or is inhibited.
- */
-const isFiring = ({
-  problem,
-  firstFailedAt,
-  lastFailedAt,
-  isDeferred,
-  skipsDelay,
-}: Timer): boolean =>
-  !isDeferred && (skipsDelay || lastFailedAt - firstFailedAt >= problem.forSeconds);
-
-/** Returns how long a timer is kept after its check last failed, or could not be evaluated. */
-const getFlapWindowSeconds = (timer: Timer): number =>
-  timer.hasPassed && !isFiring(timer)
-    ? (timer.problem.check.pendingFlapWindowSeconds ?? FLAP_WINDOW_SECONDS)
-    : FLAP_WINDOW_SECONDS;
-
-/**
- * Whether a problem has outlived a planned absence that ended in time. It then gets its whole
- * delay, as for the resynchronization of a replica after a reboot.
- */
-const hasDeferralEndedEarly = (
-  { isDeferred, isResolved, problem: { deferredUntil = 0 } }: Timer,
-  problem: Problem,
-): boolean =>
-  isDeferred &&
-  problem.deferredUntil === undefined &&
-  (isResolved || Date.now() < deferredUntil - DEFERRAL_TOLERANCE_MS);
-
-/**
- * Returns the start time for an alert timer whose check is failing again. If the alert is
- * still pending, and the check had no result for longer than `FLAP_WINDOW_SECONDS`, the start
- * moves forward so that this gap does not count towards the alert delay.
- */
-function getResumedStart(timer: Timer, now: number): number {
-  const gapSeconds = now - timer.lastFailedAt;
-  const wasPaused = !isFiring(timer) && gapSeconds > FLAP_WINDOW_SECONDS;
-  return timer.firstFailedAt + (wasPaused ? gapSeconds : 0);
+  /** Saves the faults that have not passed. A restart must not bring back those that have. */
+  #save(justPassed: readonly AlertTimer[], now: number): void {
+    this.#store?.save(
+      () =>
+        [...this.#timers.values()]
+          .filter(({ phase }) => phase !== 'passed')
+          .map(({ problem, startedAt }) => ({
+            problem,
+            activeSeconds: now - startedAt,
+          })),
+      justPassed.some(({ startedAt }) => isOldEnoughToRestore(now - startedAt)),
+    );
+  }
 }
 
 /**
@@ -238,15 +187,13 @@ const getTimerKey = memoizeByObjectIdentity((problem: Problem): string =>
   [getProblemKey(problem), problem.forSeconds].join('\0'),
 );
 
-function toAlert(timer: Timer, now: number, isHeld: boolean): Alert {
-  const { problem, firstFailedAt } = timer;
-  const state = isFiring(timer) ? 'firing' : 'pending';
+function toAlert({ problem, phase, stage, startedAt }: AlertTimer, now: number): Alert {
+  const isFiring = stage === 'firing';
   return {
     ...problem,
-    severity:
-      state === 'firing' ? getDisplayedFiringSeverity(problem.check) : problem.severity,
-    state,
-    activeSeconds: now - firstFailedAt,
-    isHeld,
+    severity: isFiring ? getDisplayedFiringSeverity(problem.check) : problem.severity,
+    state: isFiring ? 'firing' : 'pending',
+    activeSeconds: now - startedAt,
+    isHeld: phase === 'held',
   };
 }
