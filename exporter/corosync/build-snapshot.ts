@@ -33,6 +33,9 @@ export function buildSnapshot(
     simulated,
     up,
     syncing,
+    hasRecentLongSync: tracked.isMembershipKnown
+      ? tracked.membership.hasRecentLongSync
+      : undefined,
     downSeconds: tracked.liveness.downSeconds,
     outage: tracked.liveness.outage ?? refusal,
     libraryFailure: session.lastingFailures.description,

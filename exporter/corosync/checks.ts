@@ -89,8 +89,7 @@ export const CorosyncSyncStuck = defineCheck({
   severity: 'critical',
   pendingSeverity: 'warning',
   forSeconds: 90,
-  // Under packet loss, single reads pass. With a quorum device, the check also fails for a few
-  // seconds at every departure, and those waits must not add up.
+  // Under packet loss, single reads pass.
   pendingFlapWindowSeconds: ONE_PASSING_READ_SECONDS,
   isRecordedInHistory: true,
   labels: ['node'],
@@ -104,7 +103,15 @@ export const CorosyncSyncStuck = defineCheck({
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['Corosync', 'is changing its members'],
   needs: ['up', 'syncing', 'localNodeName'],
-  uses: ['votes', 'quorum', 'totem', 'isTokenOverdue', 'isGathering'],
+  uses: [
+    'votes',
+    'quorum',
+    'totem',
+    'isTokenOverdue',
+    'isGathering',
+    'hasRecentTotemTimeout',
+    'hasRecentLongSync',
+  ],
   *find(state, check) {
     const { up, syncing, votes, quorum, localNodeName: node } = state;
     if (isUnableToFormCluster(state)) {
@@ -122,8 +129,11 @@ export const CorosyncSyncStuck = defineCheck({
     // Quorum is undefined while votequorum's answer contradicts the last quorum event.
     const isSyncing = syncing || (votes !== undefined && quorum === undefined);
     if (!up || !(isSyncing || isChangingMembership(state))) return;
+    // The short changes of clean stops and starts must not add up. Without evidence, they do.
+    const isUntroubled =
+      state.hasRecentTotemTimeout === false && state.hasRecentLongSync === false;
     yield createProblem(
-      check,
+      isUntroubled ? { ...check, pendingFlapWindowSeconds: 0 } : check,
       { node },
       {
         cause:

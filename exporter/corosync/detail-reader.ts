@@ -19,7 +19,7 @@ export interface CorosyncDetailReader {
   hasUnreadChanges?(): boolean;
   /** Makes the next read look at the files again, instead of using results that can be old. */
   discardCache?(): void;
-  /** Returns the exporter's own counters, which stay valid while Corosync is not read. */
+  /** Returns what the exporter has counted itself, which stays valid while Corosync is not read. */
   getCounters?(): CorosyncDetails;
 }
 

@@ -68,6 +68,9 @@ export function createDemoCorosync(): SimulatedCorosync {
   });
   corosync.setStats({
     'stats.srp.operational_token_lost': 0,
+    'stats.srp.gather_token_lost': 0,
+    'stats.srp.commit_token_lost': 0,
+    'stats.srp.recovery_token_lost': 0,
     'stats.srp.mcast_retx': 0,
     'stats.srp.consensus_timeouts': 0,
     'stats.srp.mtt_rx_token': 40,

@@ -47,7 +47,7 @@ export interface CheckDefinition<Label extends string = string> {
   /**
    * The longest time between two failures, with a passing result between them, for which a
    * pending alert keeps its timer. The default is 90. Unlike `ignoresFlapping`, this affects
-   * neither an unknown result nor an alert that has fired.
+   * neither an unknown result nor an alert that has fired. The value at the later failure counts.
    */
   readonly pendingFlapWindowSeconds?: number;
   /**

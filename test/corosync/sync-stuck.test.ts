@@ -1,5 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { TokenWaitTracker } from '../../exporter/collectors/links/token-wait.ts';
+import { TotemTimeoutTracker } from '../../exporter/collectors/links/totem-timeouts.ts';
+import { MembershipTracker } from '../../exporter/corosync/membership.ts';
+import type { CorosyncState } from '../../exporter/corosync/state.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { describeQuorum } from '../../exporter/status/summary.ts';
 import { corosync, pass, read } from '../support/simulation.ts';
@@ -105,14 +108,20 @@ test('a node without quorum keeps that alert while Totem gathers', async () => {
 
 /**
  * Whether the alert fires in the end. Each character is a read, 5 s after the last: `w` is a wait,
- * `t` an overdue token, and `?` an unknown result.
+ * `t` an overdue token, and `?` an unknown result. `W` is a wait after a timeout of Totem.
  */
-function fires(reads: string): boolean {
+function fires(reads: string, evidence: Partial<CorosyncState> = {}): boolean {
   const tracker = new AlertTracker();
   const results = [...reads].map((each) => {
     vi.advanceTimersByTime(5_000);
     const problems = findProblems(
-      { ...buildCluster(), syncing: each === 'w', isTokenOverdue: each === 't' },
+      {
+        ...buildCluster(),
+        ...evidence,
+        ...(each === 'W' && { hasRecentTotemTimeout: true }),
+        syncing: each === 'w' || each === 'W',
+        isTokenOverdue: each === 't',
+      },
       'CorosyncSyncStuck',
     );
     return (
@@ -128,9 +137,89 @@ test('one long wait fires the alert, and separate short ones do not add up', () 
   expect(fires('ttw.....t')).toBe(false);
 });
 
-test('changes that recur within half a minute add up', () => {
-  expect(fires('.....w'.repeat(4))).toBe(true);
-  expect(fires('......w'.repeat(10))).toBe(false);
+const UNTROUBLED = { hasRecentTotemTimeout: false, hasRecentLongSync: false };
+
+test.each([
+  { hasRecentTotemTimeout: true },
+  { hasRecentLongSync: true },
+  { hasRecentTotemTimeout: undefined },
+  { hasRecentLongSync: undefined },
+])('with %o, changes that recur within half a minute add up', (evidence) => {
+  expect(fires('.....w'.repeat(4), { ...UNTROUBLED, ...evidence })).toBe(true);
+  expect(fires('......w'.repeat(10), { ...UNTROUBLED, ...evidence })).toBe(false);
+});
+
+test('the short changes of a rolling restart do not add up, but one long change fires', () => {
+  expect(fires('...w'.repeat(20), UNTROUBLED)).toBe(false);
+  expect(fires('w'.repeat(19), UNTROUBLED)).toBe(true);
+  expect(fires(`${'w'.repeat(19)}...w`, UNTROUBLED)).toBe(true);
+});
+
+test('the change before the first timeout that a node counts is part of the fault', () => {
+  expect(fires('w.....W.....W.....W', UNTROUBLED)).toBe(true);
+});
+
+test.each([
+  'operational_token_lost',
+  'gather_token_lost',
+  'commit_token_lost',
+  'recovery_token_lost',
+  'consensus_timeouts',
+])('an increase of %s is a recent timeout for three minutes', async (name) => {
+  const readAfter = async (seconds: number) => {
+    await pass(seconds);
+    return (await read()).hasRecentTotemTimeout;
+  };
+  expect(await readAfter(2)).toBe(false);
+  corosync.setStats({ [`stats.srp.${name}`]: 1n });
+  expect(await readAfter(2)).toBe(true);
+  expect(await readAfter(170)).toBe(true);
+  expect(await readAfter(12)).toBe(false);
+});
+
+// The reads are 200 s apart, and `R` is a restart of Corosync.
+test.each([
+  ['a first read of earlier timeouts', '4', true],
+  ['old timeouts', '4 4', false],
+  ['stats.clear', '4 0', false],
+  ['a timeout after stats.clear', '4 1', true],
+  ['a clean restart', '4 R 0', false],
+  ['as many timeouts after a restart', '4 R 4', true],
+])('after %s, with the sums %s, a timeout is recent: %s', (_, reads, isRecent) => {
+  const tracker = new TotemTimeoutTracker();
+  for (const each of reads.split(' ')) {
+    vi.advanceTimersByTime(200_000);
+    if (each === 'R') tracker.reset();
+    else tracker.update(Number(each));
+  }
+  expect(tracker.hasRecentTimeout).toBe(isRecent);
+});
+
+test('counters that cannot be read do not prove that there was no timeout', () => {
+  const tracker = new TotemTimeoutTracker();
+  expect(tracker.hasRecentTimeout).toBeUndefined();
+  tracker.update(0);
+  vi.advanceTimersByTime(61_000);
+  expect(tracker.hasRecentTimeout).toBeUndefined();
+});
+
+test('a synchronization of over five seconds is recent for three minutes', () => {
+  const tracker = new MembershipTracker({ enter() {} }, () => {});
+  const synchronize = (seq: bigint, seconds: number) => {
+    const ring = { ringId: { nodeid: 1, seq }, members: [1, 2] };
+    tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
+    vi.advanceTimersByTime(1000 * seconds);
+    tracker.handle({ kind: 'quorum', ...ring, quorate: true });
+    return tracker.hasRecentLongSync;
+  };
+  expect(tracker.hasRecentLongSync).toBeUndefined();
+  expect(synchronize(1n, 0)).toBe(false);
+  expect(synchronize(2n, 5)).toBe(false);
+  expect(synchronize(3n, 6)).toBe(true);
+  vi.advanceTimersByTime(170_000);
+  expect(synchronize(4n, 1)).toBe(true);
+  vi.advanceTimersByTime(10_000);
+  expect(synchronize(5n, 1)).toBe(false);
 });
 
 test('an alert that has fired resumes after a short recovery', () => {

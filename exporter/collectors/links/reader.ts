@@ -157,6 +157,9 @@ export function createLinkReader({
     reads: [readLinksAndTotem, readInterfaces],
     hasUnreadChanges: () =>
       session.stats.connected && !session.stats.hasDispatchFailed && linkReader.isStale,
-    getCounters: () => ({ schedulingDelayCount: totemReader.schedulingDelayCount }),
+    getCounters: () => ({
+      schedulingDelayCount: totemReader.schedulingDelayCount,
+      hasRecentTotemTimeout: totemReader.timeouts.hasRecentTimeout,
+    }),
   };
 }

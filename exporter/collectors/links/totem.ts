@@ -10,6 +10,7 @@ import {
 import { GatherTracker } from './gather.ts';
 import { NETWORK_FAULT_LOOKBACK_SECONDS } from './quality/recurrence.ts';
 import { TokenWaitTracker } from './token-wait.ts';
+import { TOTEM_TIMEOUT_COUNTERS, TotemTimeoutTracker } from './totem-timeouts.ts';
 
 const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'mtt_rx_token',
@@ -19,6 +20,7 @@ const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'firewall_enabled_or_nic_failure',
 ];
 const TRACKED_TOTEM_KEYS = TOTEM_KEYS.slice(1).map((name) => `stats.srp.${name}`);
+const TIMEOUT_KEYS = TOTEM_TIMEOUT_COUNTERS.map((name) => `stats.srp.${name}`);
 
 /** A period in which Corosync got no CPU time, from `stats.schedmiss`. */
 export interface SchedulingDelay {
@@ -48,6 +50,7 @@ const MIN_SAMPLE_INTERVAL_MS = 5_000;
 export class TotemStatsReader {
   /** The number of scheduling delays since the exporter started. */
   schedulingDelayCount = 0;
+  readonly timeouts = new TotemTimeoutTracker();
   #lastDelay: SchedulingDelay | undefined;
   #isFirstRead = true;
   /**
@@ -69,6 +72,7 @@ export class TotemStatsReader {
   /** Notes a new connection to Corosync, which may have restarted. */
   noteReconnect(): void {
     this.#gather.reset();
+    this.timeouts.reset();
   }
 
   /** Reads the current statistics. Without the cluster's timeouts, Totem's progress is not judged. */
@@ -95,6 +99,9 @@ export class TotemStatsReader {
       rotationMs,
       ...(await stats.getManyTracked(TRACKED_TOTEM_KEYS)),
     ]);
+    const timeoutCounts = await stats.getManyTracked(TIMEOUT_KEYS);
+    if (!timeoutCounts.includes(undefined))
+      this.timeouts.update(timeoutCounts.map(Number).reduce((sum, each) => sum + each));
     return {
       totem,
       isTokenOverdue:
