@@ -13,6 +13,7 @@ import {
 } from './actions.ts';
 import { blockedByPacketLoss } from './blocked-cluster.ts';
 import type { Fault } from './fault.ts';
+import { rollingRestartWithQdevice } from './rolling-restart.ts';
 
 const HOUR_MS = 3_600_000;
 /** The delay of the check CorosyncNodeWithoutQuorum. */
@@ -242,6 +243,7 @@ export const corosyncFaults = {
     },
   },
   blockedByPacketLoss,
+  rollingRestartWithQdevice,
   linkDown: {
     name: 'one of two links of a node is down',
     requiredAlerts: ['CorosyncLinkDown node2'],

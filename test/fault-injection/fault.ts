@@ -9,6 +9,8 @@ export type CheckOverrides = Readonly<Record<string, string>>;
  */
 export interface Fault extends ClusterStackOptions {
   readonly name: string;
+  /** The default is three, or two with a quorum device. */
+  readonly nodes?: number;
   /** The number of knet links. The default is two. */
   readonly links?: number;
   /** The alerts that must fire. If none is required, none may fire. */
@@ -32,7 +34,7 @@ export interface Fault extends ClusterStackOptions {
   readonly repeatWithSlowScrapes?: boolean;
   /** Runs before the cluster is checked for health. */
   prepare?(site: ClusterStack): unknown;
-  /** Breaks a healthy cluster of three nodes, or of two nodes with a quorum device. */
+  /** Breaks the healthy cluster. */
   inject(site: ClusterStack): unknown;
   repair?(site: ClusterStack): unknown;
 }

@@ -20,9 +20,7 @@ import type { Fault } from './fault.ts';
 /** Describes a cluster and its Prometheus. */
 export interface ClusterSetup
   extends ClusterStackOptions,
-    Pick<Fault, 'links' | 'overrides' | 'prepare'> {
-  /** The default is three, or two with a quorum device. */
-  readonly nodes?: number;
+    Pick<Fault, 'nodes' | 'links' | 'overrides' | 'prepare'> {
   /** Whether corosync.conf has `two_node`. */
   readonly twoNode?: boolean;
   /** The interval of our job and of `global`. The default is the shipped one. */

@@ -15,7 +15,9 @@ export async function startCpgClients(lab: Lab): Promise<() => number> {
   const receiverCounts = new Map<string, number>();
   const servedSeconds = new Set<number>();
   for (const { nodeid } of lab.nodes) {
-    const { stdout } = lab.spawn(nodeid, 'python3', [CLIENT, `${DEADLINE_SECONDS}`]);
+    // A client exits with its Corosync, and comes back with the next one.
+    const script = `while :; do python3 "$0" ${DEADLINE_SECONDS}; sleep 1; done`;
+    const { stdout } = lab.spawn(nodeid, 'sh', ['-c', script, CLIENT]);
     createInterface(stdout as Readable).on('line', (message) => {
       const count = (receiverCounts.get(message) ?? 0) + 1;
       receiverCounts.set(message, count);
