@@ -6,6 +6,7 @@ import re
 from typing import Iterator, List, NamedTuple, Set
 from xml.etree.ElementTree import Element
 
+from .attribute_sets import merge_attribute_sets
 from .cib import is_false, is_negative
 from .placement import ResourcePlacement
 
@@ -24,6 +25,7 @@ class AttributeRules:
 
     def __init__(self, root: Element, placement: ResourcePlacement) -> None:
         self.root, self.placement = root, placement
+        # Any set counts, whatever its precedence: a rule can make it apply during the reboot.
         symmetric = root.iterfind('configuration/crm_config/*/nvpair[@name="symmetric-cluster"]')
         self.is_opt_in = any(is_false(pair.get('value', '')) for pair in symmetric)
         self.transient = {pair.get('name', '') for pair in root.iterfind('status/*/transient_attributes/*/nvpair')}
@@ -102,7 +104,7 @@ class AttributeRules:
         """Returns the resources that write their node's connectivity to an attribute."""
         resources = set()
         for primitive in self.root.iterfind('configuration/resources//primitive'):
-            parameters = {pair.get('name'): pair.get('value') for pair in primitive.iterfind('instance_attributes/nvpair')}
+            parameters = merge_attribute_sets(primitive.iterfind('instance_attributes'))
             default_names = {'ping': 'pingd', 'pingd': 'pingd', 'ethmonitor': f'ethmonitor-{parameters.get("interface")}'}
             default_name = default_names.get(primitive.get('type', ''))
             if default_name and parameters.get('name', default_name) == attribute:

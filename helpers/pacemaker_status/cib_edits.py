@@ -4,6 +4,7 @@ from functools import partial
 from typing import Callable, Dict, List, Set, Tuple
 from xml.etree.ElementTree import Element, SubElement
 
+from .attribute_sets import merge_attribute_sets
 from .cib import add_transient_attribute_set, is_false, is_negative, is_positive, is_true, parse_editable_cib
 from .placement import ResourcePlacement, strip_instance_number
 
@@ -40,12 +41,12 @@ def is_promoted_late(root: Element, primitive: Element, node: str, if_unknown: b
     """
     if primitive.get('type') != 'pgsql':
         return primitive.get('type') == 'mariadb'
-    status = root.find(f'.//nodes/node[@uname="{node}"]/*/nvpair[@name="{primitive.get("id")}-data-status"]')
+    attributes = merge_attribute_sets(root.iterfind(f'.//nodes/node[@uname="{node}"]/instance_attributes'))
+    status = attributes.get(f'{primitive.get("id")}-data-status')
     if status is None:
         return if_unknown
     is_synchronous = primitive.find('*/nvpair[@name="rep_mode"][@value="sync"]') is not None
-    value = status.get('value')
-    return value in ('LATEST', 'STREAMING|SYNC') or value == 'STREAMING|ASYNC' and not is_synchronous
+    return status in ('LATEST', 'STREAMING|SYNC') or status == 'STREAMING|ASYNC' and not is_synchronous
 
 
 class Repair:
@@ -108,8 +109,9 @@ class CibCopy:
     def scan_fencing(self) -> None:
         """Adds a repair for a missing fence device: without one, no resource starts unless fencing is disabled."""
         options = self.root.findall('.//crm_config/*/nvpair')
+        values = merge_attribute_sets(self.root.iterfind('.//crm_config/*'))
         # The scheduler treats any watchdog as a fence device, although it cannot fence without a watchdog timeout.
-        timeouts = [pair.get('value', '') for pair in options if 'watchdog-timeout' in pair.get('name', '')]
+        timeouts = [value for name, value in values.items() if 'watchdog-timeout' in name]
         if all(timeout.startswith('0') for timeout in timeouts):
             for pair in options:
                 if pair.get('name') == 'have-watchdog':
@@ -120,7 +122,7 @@ class CibCopy:
             defaults = SubElement(crm_config, 'cluster_property_set', id='assumed-options')
             enabling_pairs = [SubElement(defaults, 'nvpair', id='assumed-fencing', name='stonith-enabled', value='true')]
         has_device = self.root.find('.//primitive[@class="stonith"]') is not None
-        if not has_device and not any(is_false(pair.get('value', '')) for pair in enabling_pairs):
+        if not has_device and not any(is_false(values.get(pair.get('name', ''), '')) for pair in enabling_pairs):
             for pair in enabling_pairs:
                 self.add_edit(partial(pair.set, 'value', 'false'), 'noDevice')
 
@@ -258,7 +260,7 @@ class CibCopy:
         attributes = {pair.get('name'): pair for owner in owners for pair in owner.iter('nvpair')}
         assumed = add_transient_attribute_set(state, f'assumed-{node}')
         for clone in self.root.iterfind('.//resources/*'):
-            options = {pair.get('name'): pair.get('value', '') for pair in clone.iterfind('meta_attributes/nvpair')}
+            options = merge_attribute_sets(clone.iterfind('meta_attributes'))
             is_promotable_bundle = any({'promoted-max', 'masters'} & {*child.attrib} for child in clone)
             if clone.tag != 'master' and not is_promotable_bundle and not is_true(options.get('promotable', '')):
                 continue

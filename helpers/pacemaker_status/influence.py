@@ -5,6 +5,7 @@ With that, one simulation can test the repairs of many resources, and a reboot c
 from typing import Dict, List, Set
 from xml.etree.ElementTree import Element
 
+from .attribute_sets import merge_attribute_sets
 from .cib import is_negative, is_true
 from .cib_edits import CibCopy
 
@@ -70,7 +71,7 @@ class InfluenceGraph:
         self.add_influences(family, family)
         if 'template' in resource.attrib:
             self.add_members(resource.get('template', ''), {resource_id})
-        options = {pair.get('name'): pair.get('value', '') for pair in resource.iterfind('meta_attributes/nvpair')}
+        options = merge_attribute_sets(resource.iterfind('meta_attributes'))
         if resource.get('type') == 'remote' or 'remote-node' in options:
             self.node_providers.add(resource_id)
         if resource.tag == 'clone' and not is_true(options.get('promotable', '')) and 'clone-max' not in options:

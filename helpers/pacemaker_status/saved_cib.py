@@ -3,6 +3,7 @@ import os
 from typing import Dict, Optional, Tuple
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
+from .attribute_sets import merge_attribute_sets
 from .cib import is_false, is_true
 from .failure_log import log_failure, log_recovery
 from .limits import MAX_PREDICTION_CIB_MIB, MIB
@@ -24,22 +25,22 @@ class SavedCib:
 
     def wants_services(self) -> bool:
         """Returns whether Pacemaker would start a resource other than a fence device, if it had a node for it."""
-        options = self.read_attributes(self.root, 'configuration/crm_config/cluster_property_set')
+        options = self.read_attributes('configuration/crm_config/cluster_property_set', self.root)
         if is_true(options.get('maintenance-mode', '')) or is_true(options.get('stop-all-resources', '')):
             return False
         nodes = [each for each in self.root.iterfind('configuration/nodes/node') if each.get('type') != 'remote']
-        node_attributes = [self.read_attributes(each, 'instance_attributes') for each in nodes]
+        node_attributes = [self.read_attributes('instance_attributes', each) for each in nodes]
         if nodes and all(is_true(each.get('maintenance', '')) for each in node_attributes):
             return False
-        defaults = self.read_attributes(self.root, 'configuration/rsc_defaults/meta_attributes')
+        defaults = self.read_attributes('configuration/rsc_defaults/meta_attributes', self.root)
         return any(self.is_wanted(each, defaults) for each in self.root.iterfind('configuration/resources/*'))
 
     def is_wanted(self, resource: Element, inherited: Dict[str, str]) -> bool:
         """Returns whether an element is, or contains, a service that is enabled and managed."""
         template = self.referable.get(resource.get('template', ''), resource)
-        meta = dict(inherited)
-        for source in (template, resource):
-            meta.update(self.read_attributes(source, 'meta_attributes'))
+        # The sets of a template compete with the resource's own, as if they were listed before them.
+        owners = [resource] if template is resource else [template, resource]
+        meta = {**inherited, **self.read_attributes('meta_attributes', *owners)}
         if resource.tag in ('group', 'clone', 'master'):
             return any(self.is_wanted(child, meta) for child in resource)
         return (
@@ -50,14 +51,10 @@ class SavedCib:
             and not is_true(meta.get('maintenance', ''))
         )
 
-    def read_attributes(self, parent: Element, path: str) -> Dict[str, str]:
+    def read_attributes(self, path: str, *owners: Element) -> Dict[str, str]:
         """Returns the values in the attribute sets at a path. A set with a rule is skipped, because it may not apply."""
-        values: Dict[str, str] = {}
-        for attribute_set in map(self.resolve, parent.iterfind(path)):
-            if attribute_set.find('rule') is None:
-                for pair in map(self.resolve, attribute_set.iterfind('nvpair')):
-                    values.setdefault(pair.get('name', ''), pair.get('value', ''))
-        return values
+        sets = [self.resolve(each) for owner in owners for each in owner.iterfind(path)]
+        return merge_attribute_sets((each for each in sets if each.find('rule') is None), self.referable)
 
     def resolve(self, element: Element) -> Element:
         """Returns the element that an `id-ref` refers to, or else the element itself."""

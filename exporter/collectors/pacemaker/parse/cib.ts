@@ -1,3 +1,4 @@
+import { parseScore, SCORE_INFINITY } from './values.ts';
 import {
   findChild,
   getElementId,
@@ -12,7 +13,7 @@ export type NameValuePairs = ReadonlyMap<string, string>;
 /** The kinds of attribute sets that a resource or node can have in the CIB. */
 export type AttributeSetTag = 'instance_attributes' | 'meta_attributes' | 'utilization';
 
-/** The attribute sets of one resource, and the IDs of its parent and its template. */
+/** The attributes of one resource, including its template's, and the IDs of its parent and template. */
 interface ResourceDefinition extends Readonly<Record<AttributeSetTag, NameValuePairs>> {
   readonly parent: string | undefined;
   readonly template: string | undefined;
@@ -56,7 +57,7 @@ export class Cib {
   constructor(xml: string) {
     const root = parseXml(xml).find(({ tagName }) => tagName === 'configuration');
     const readSection = (name: string) => listChildren(findChild(root, name));
-    this.options = new Map(readSection('crm_config').flatMap(readPairs));
+    this.options = mergeAttributeSets(readSection('crm_config'));
     // The helper removes the enclosing rsc_defaults element.
     this.resourceDefaults = readAttributeSets(root, 'meta_attributes');
     this.nodes = new Map(
@@ -69,7 +70,11 @@ export class Cib {
         getElementId(tag),
         listChildren(tag, 'obj_ref').map(getElementId),
       );
-    this.#addResources(readSection('resources'));
+    const templates = listChildren(findChild(root, 'resources'), 'template');
+    this.#addResources(
+      readSection('resources'),
+      new Map(templates.map((each) => [getElementId(each), each])),
+    );
   }
 
   hasResource(id: string): boolean {
@@ -86,10 +91,7 @@ export class Cib {
    * including those of its template.
    */
   getAttributes(id: string, tag: AttributeSetTag): NameValuePairs {
-    const own = this.#resources.get(id);
-    const inherited = this.#resources.get(own?.template ?? '')?.[tag];
-    if (!inherited?.size) return own?.[tag] ?? NO_PAIRS;
-    return new Map([...inherited, ...(own?.[tag] ?? [])]);
+    return this.#resources.get(id)?.[tag] ?? NO_PAIRS;
   }
 
   /** Lists where a meta attribute is set on a resource or its parents, the nearest first. */
@@ -123,7 +125,11 @@ export class Cib {
     return [...ids].filter((each) => !this.#members.has(each));
   }
 
-  #addResources(elements: readonly XmlElement[], parent?: string): void {
+  #addResources(
+    elements: readonly XmlElement[],
+    templates: ReadonlyMap<string, XmlElement>,
+    parent?: string,
+  ): void {
     for (const element of elements) {
       const id = getElementId(element);
       if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
@@ -131,19 +137,25 @@ export class Cib {
       const operations = listChildren(findChild(element, 'operations'), 'op').map(
         ({ attributes }) => attributes,
       );
+      // The sets of a template compete with the resource's own, as if they were listed before them.
+      const readSets = (tag: AttributeSetTag): NameValuePairs =>
+        mergeAttributeSets([
+          ...listChildren(templates.get(template ?? ''), tag),
+          ...listChildren(element, tag),
+        ]);
       this.#resources.set(id, {
         parent,
         template,
         operations: operations.some((each) => each['on-fail']) ? operations : undefined,
-        instance_attributes: readAttributeSets(element, 'instance_attributes'),
-        meta_attributes: readAttributeSets(element, 'meta_attributes'),
-        utilization: readAttributeSets(element, 'utilization'),
+        instance_attributes: readSets('instance_attributes'),
+        meta_attributes: readSets('meta_attributes'),
+        utilization: readSets('utilization'),
       });
       for (const owner of [parent, template])
         if (owner && owner !== id) this.#addMember(owner, id);
       if (element.tagName === 'group')
         this.groups.push(listChildren(element, 'primitive').map(getElementId));
-      this.#addResources(listChildren(element), id);
+      this.#addResources(listChildren(element), templates, id);
     }
   }
 
@@ -159,12 +171,34 @@ export function readAttributeSets(
   element: XmlElement | undefined,
   tag: AttributeSetTag,
 ): NameValuePairs {
-  const pairs = listChildren(element, tag).flatMap(readPairs);
-  return pairs.length > 0 ? new Map(pairs) : NO_PAIRS;
+  return mergeAttributeSets(listChildren(element, tag));
 }
 
-const readPairs = (set: XmlElement): [name: string, value: string][] =>
-  listChildren(set, 'nvpair').map(({ attributes: { name, value } }) => [
-    String(name),
-    String(value),
-  ]);
+/**
+ * Merges sets that are given in the order of the CIB. Pacemaker prefers
+ * `cib-bootstrap-options`, then the higher score, then the later set. Within a set, the first
+ * pair wins.
+ */
+function mergeAttributeSets(sets: readonly XmlElement[]): NameValuePairs {
+  const ascending = [...sets];
+  // Rules are not evaluated. A set with a rule usually outranks a later set that applies at
+  // all other times.
+  if (!sets.some((set) => findChild(set, 'rule')))
+    ascending.sort((a, b) => rankAttributeSet(a) - rankAttributeSet(b));
+  const pairs = ascending.reverse().flatMap((set) => listChildren(set, 'nvpair'));
+  if (pairs.length === 0) return NO_PAIRS;
+  const values = new Map<string, string>();
+  for (const { attributes } of pairs) {
+    const { name, value } = attributes;
+    if (!name || typeof value !== 'string') continue;
+    // Pacemaker lets "#default" remove the value of a preferred set, but not hide that of another.
+    if (value.toLowerCase() === '#default') values.delete(name);
+    else if (!values.has(name)) values.set(name, value);
+  }
+  return values;
+}
+
+function rankAttributeSet({ attributes: { id, score } }: XmlElement): number {
+  if (id === 'cib-bootstrap-options') return SCORE_INFINITY + 1;
+  return Math.max(-SCORE_INFINITY, Math.min(parseScore(score) || 0, SCORE_INFINITY));
+}

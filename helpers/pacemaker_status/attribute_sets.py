@@ -1,0 +1,38 @@
+"""Merges the attribute sets of a CIB element, with Pacemaker's precedence."""
+from typing import Dict, Iterable, Mapping, Optional, Tuple
+from xml.etree.ElementTree import Element
+
+SCORE_INFINITY = 1000000
+
+
+def rank_attribute_set(attribute_set: Element) -> Tuple[bool, float]:
+    """Returns a key that is highest for the set whose values Pacemaker prefers."""
+    try:
+        score = float(attribute_set.get('score', '0'))
+    except ValueError:
+        score = 0
+    return attribute_set.get('id') == 'cib-bootstrap-options', max(-SCORE_INFINITY, min(score, SCORE_INFINITY))
+
+
+def merge_attribute_sets(sets: Iterable[Element], referable: Optional[Mapping[str, Element]] = None) -> Dict[str, str]:
+    """Returns the values of sets that are given in the order of the CIB. `referable` resolves the `id-ref` of a pair.
+
+    Pacemaker prefers cib-bootstrap-options, then the higher score, then the later set. Within a set, the first pair wins.
+    """
+    ascending = list(sets)
+    # Rules are not evaluated. A set with a rule usually outranks a later set that applies at all other times.
+    if all(each.find('rule') is None for each in ascending):
+        ascending.sort(key=rank_attribute_set)
+    values: Dict[str, str] = {}
+    for attribute_set in reversed(ascending):
+        for reference in attribute_set.iterfind('nvpair'):
+            pair = (referable or {}).get(reference.get('id-ref', ''), reference)
+            name, value = pair.get('name', ''), pair.get('value')
+            if value is None:
+                continue
+            # Pacemaker lets "#default" remove the value of a preferred set, but not hide that of another.
+            if value.lower() == '#default':
+                values.pop(name, None)
+            else:
+                values.setdefault(name, value)
+    return values
