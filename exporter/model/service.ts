@@ -135,10 +135,17 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
        */
       readonly durationMs?: number | undefined;
       readonly call?: number | undefined;
+      /** The operation has `on-fail=fence`, and Pacemaker has scheduled the node for fencing. */
+      readonly causesFencing?: boolean | undefined;
     }
   /** A resource that may run on one node only was also active on `other`. */
   | { readonly kind: 'duplicate'; readonly resource: string; readonly other: string }
-  | { readonly kind: 'fenced' | 'fencingFailed'; readonly by: string }
+  | {
+      readonly kind: 'fenced' | 'fencingFailed';
+      readonly by: string;
+      /** The node on which a client other than Pacemaker's controller asked for the fencing. */
+      readonly requestedOn?: string | undefined;
+    }
   /** Any other event, with its own text. `importance` has the scale of `describeEvent()`. */
   | {
       readonly kind: 'note';

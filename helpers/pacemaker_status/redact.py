@@ -7,12 +7,13 @@ ALLOWED_ELEMENTS = (
     'configuration crm_config node nodes resources primitive template group clone master bundle constraints'
     ' cluster_property_set instance_attributes meta_attributes resource_set resource_ref tag tags obj_ref'
     ' rsc_colocation rsc_order rsc_location rsc_ticket rule fencing-topology fencing-level operations op utilization'
+    ' op_defaults'
 ).split()
 # Names of the nvpair elements that are published with any value.
 ALLOWED_NAMES = re.compile(
     '(promoted|master)-max|interleave|pcmk_(host|delay)_(list|map|check|base|max)|drbd_resource'
     '|hana_.*|node-health-.*|.*-watchdog-timeout|priority-fencing-delay|placement-strategy|is-managed|maintenance'
-    '|(stonith|fencing)-timeout|pcmk_(reboot|off)_timeout'
+    '|(stonith|fencing)-timeout|pcmk_(reboot|off)_timeout|on-fail'
 )
 # Fence agents have no common parameter for their target. These are published if their value is the name of a node.
 TARGET_PARAMETERS = re.compile('(?i)port|plug|uuid|tag|ip|ipaddr|(.*_)?(node|host|server)_?(s|name|list)?')

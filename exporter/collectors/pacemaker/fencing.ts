@@ -3,6 +3,7 @@ import { groupBy } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { ResourceObstacle } from './causes.ts';
 import { findNodeByName, findResourceById } from './lookup.ts';
+import { MANUAL_CONFIRMATION } from './parse/fence-history.ts';
 import type { ObstaclesByResourceId } from './parse/simulation.ts';
 import { isFenceDevice } from './resource-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
@@ -55,9 +56,6 @@ function findConfiguredObstacle(
 /** Whether an obstacle rules fencing out. With the others, its outcome is unknown. */
 export const isCertain = ({ kind }: ResourceObstacle): boolean =>
   kind !== 'unknownTargets' && kind !== 'fencingFailed';
-
-/** The delegate that Pacemaker records for `stonith_admin --confirm`, which tests no device. */
-const MANUAL_CONFIRMATION = 'a human';
 
 /** Lists the last attempt to fence each node, the newest first. */
 const listLastAttempts = memoizeByObjectIdentity(

@@ -1,8 +1,8 @@
 import {
-  type Cib,
   type NameValuePairs,
   readAttributeSets,
-} from '../../collectors/pacemaker/parse/cib.ts';
+} from '../../collectors/pacemaker/parse/attribute-sets.ts';
+import type { Cib } from '../../collectors/pacemaker/parse/cib.ts';
 import {
   type HostNodeByBundleContainer,
   resolveBundleContainerToHost,

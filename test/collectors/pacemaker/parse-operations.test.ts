@@ -1,12 +1,17 @@
 import { expect, test } from 'vitest';
+import { Cib } from '../../../exporter/collectors/pacemaker/parse/cib.ts';
 import { readResourceAndFencingEvents } from '../../../exporter/collectors/pacemaker/parse/operations.ts';
 import { parseXml } from '../../../exporter/collectors/pacemaker/parse/xml.ts';
 
 const parseEvents = (xml: string) =>
-  readResourceAndFencingEvents(parseXml(`<r>${xml}</r>`)[0], {
-    resolveResource: (id) => (id === 'deleted' ? undefined : `${id}`),
-    resolveNode: (name) => (name === 'removed' ? undefined : `${name}`),
-  });
+  readResourceAndFencingEvents(
+    parseXml(`<r>${xml}</r>`)[0],
+    {
+      resolveResource: (id) => (id === 'deleted' ? undefined : `${id}`),
+      resolveNode: (name) => (name === 'removed' ? undefined : `${name}`),
+    },
+    new Cib(''),
+  );
 
 test('the date formats of all Pacemaker versions are read independently of the local time zone', () => {
   const time = Date.UTC(2026, 11, 21, 18, 36, 7);
@@ -120,3 +125,34 @@ test.each([
     );
   },
 );
+
+// crm_mon lists the newest first. Each entry is its client, origin, delegate and second.
+test.each([
+  ['the controller', ['pacemaker-controld.71 node1 node2 7'], [undefined]],
+  ['the controller of Pacemaker 1', ['crmd.71 node1 node2 7'], [undefined]],
+  ['stonith_admin', ['stonith_admin.71 node1 node2 7'], ['node1']],
+  ['dlm_controld', ['stonith-api.71 node2 node1 7'], ['node2']],
+  ['a manual confirmation', ['stonith_admin.71 node1 a_human 7'], [undefined]],
+  [
+    'a request that the controller has joined',
+    ['pacemaker-controld.71 node2 node2 8', 'stonith_admin.72 node1 node2 7'],
+    ['node1', 'node1'],
+  ],
+  [
+    'a fencing by the controller that a request has joined',
+    ['stonith_admin.72 node1 node2 7', 'pacemaker-controld.71 node2 node2 7'],
+    [undefined, undefined],
+  ],
+  [
+    'the controller, after an earlier request',
+    ['pacemaker-controld.71 node2 node2 9', 'stonith_admin.72 node1 node2 1'],
+    [undefined, 'node1'],
+  ],
+])('the requesting node of %s', (_, entries, nodes) => {
+  const elements = entries.map((entry) => {
+    const [client, origin, delegate = '', second] = entry.split(' ');
+    return `<fence_event action="reboot" status="success" target="node3" client="${client}" origin="${origin}" delegate="${delegate.replace('_', ' ')}" completed="2026-12-21 18:36:0${second}Z"/>`;
+  });
+  const events = parseEvents(`<fence_history>${elements.join('')}</fence_history>`);
+  expect(events.map((event) => event.requestedOn)).toEqual(nodes);
+});

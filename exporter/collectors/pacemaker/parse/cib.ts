@@ -1,4 +1,16 @@
-import { parseScore, SCORE_INFINITY } from './values.ts';
+import {
+  type AttributeSetTag,
+  mergeAttributeSets,
+  type NameValuePairs,
+  NO_PAIRS,
+  readAttributeSets,
+} from './attribute-sets.ts';
+import {
+  type ConfiguredOperation,
+  readMetaOnFail,
+  readOperations,
+  resolveOnFail,
+} from './on-fail.ts';
 import {
   findChild,
   getElementId,
@@ -7,22 +19,13 @@ import {
   type XmlElement,
 } from './xml.ts';
 
-/** The name-value pairs (`nvpair` elements) of an attribute set in the CIB. */
-export type NameValuePairs = ReadonlyMap<string, string>;
-
-/** The kinds of attribute sets that a resource or node can have in the CIB. */
-export type AttributeSetTag = 'instance_attributes' | 'meta_attributes' | 'utilization';
-
 /** The attributes of one resource, including its template's, and the IDs of its parent and template. */
 interface ResourceDefinition extends Readonly<Record<AttributeSetTag, NameValuePairs>> {
   readonly parent: string | undefined;
   readonly template: string | undefined;
-  /** The attributes of its `op` elements, if any of them sets `on-fail`. */
-  readonly operations: readonly XmlElement['attributes'][] | undefined;
+  /** Its operations. Empty unless one of them sets `on-fail`. */
+  readonly operations: readonly ConfiguredOperation[];
 }
-
-/** Most attribute sets are empty, and a map for each would cost time and memory. */
-const NO_PAIRS: NameValuePairs = new Map();
 
 const RESOURCE_TAGS = new Set([
   'primitive',
@@ -53,6 +56,7 @@ export class Cib {
    * that of each template to the resources that use it.
    */
   readonly #members = new Map<string, string[]>();
+  readonly #defaultOnFail: string | undefined;
 
   constructor(xml: string) {
     const root = parseXml(xml).find(({ tagName }) => tagName === 'configuration');
@@ -60,6 +64,7 @@ export class Cib {
     this.options = mergeAttributeSets(readSection('crm_config'));
     // The helper removes the enclosing rsc_defaults element.
     this.resourceDefaults = readAttributeSets(root, 'meta_attributes');
+    this.#defaultOnFail = readMetaOnFail(findChild(root, 'op_defaults'));
     this.nodes = new Map(
       readSection('nodes').map((node) => [`${node.attributes.uname}`, node]),
     );
@@ -105,15 +110,15 @@ export class Cib {
     return value === undefined ? inherited : [{ owner: id, value }, ...inherited];
   }
 
-  /** Returns the `on-fail` policy of a resource's operation, if all of that name have the same. */
-  findOnFail(id: string, task: string): string | undefined {
-    const own = this.#resources.get(id);
-    const operations =
-      own?.operations ?? this.#resources.get(own?.template ?? '')?.operations ?? [];
-    const [first, ...rest] = operations
-      .filter(({ name }) => name === task)
-      .map((each) => each['on-fail']);
-    return (rest.every((each) => each === first) && first) || undefined;
+  /**
+   * Returns the configured `on-fail` policy of a resource's operation. Undefined if none is set,
+   * or if it is uncertain. Without `intervalMs`, all operations of that name must agree.
+   */
+  findOnFail(id: string, task: string, intervalMs?: number): string | undefined {
+    const operations = this.#resources.get(id)?.operations;
+    return (
+      operations && resolveOnFail(operations, this.#defaultOnFail, task, intervalMs)
+    );
   }
 
   /** Expands an ID in a constraint to the IDs of the primitives that it stands for. */
@@ -134,9 +139,6 @@ export class Cib {
       const id = getElementId(element);
       if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
       const template = element.attributes.template ?? undefined;
-      const operations = listChildren(findChild(element, 'operations'), 'op').map(
-        ({ attributes }) => attributes,
-      );
       // The sets of a template compete with the resource's own, as if they were listed before them.
       const readSets = (tag: AttributeSetTag): NameValuePairs =>
         mergeAttributeSets([
@@ -146,7 +148,7 @@ export class Cib {
       this.#resources.set(id, {
         parent,
         template,
-        operations: operations.some((each) => each['on-fail']) ? operations : undefined,
+        operations: readOperations(element, templates.get(template ?? '')),
         instance_attributes: readSets('instance_attributes'),
         meta_attributes: readSets('meta_attributes'),
         utilization: readSets('utilization'),
@@ -164,41 +166,4 @@ export class Cib {
     if (members) members.push(id);
     else this.#members.set(owner, [id]);
   }
-}
-
-/** Merges the attribute sets of one kind that are direct children of a CIB element. */
-export function readAttributeSets(
-  element: XmlElement | undefined,
-  tag: AttributeSetTag,
-): NameValuePairs {
-  return mergeAttributeSets(listChildren(element, tag));
-}
-
-/**
- * Merges sets that are given in the order of the CIB. Pacemaker prefers
- * `cib-bootstrap-options`, then the higher score, then the later set. Within a set, the first
- * pair wins.
- */
-function mergeAttributeSets(sets: readonly XmlElement[]): NameValuePairs {
-  const ascending = [...sets];
-  // Rules are not evaluated. A set with a rule usually outranks a later set that applies at
-  // all other times.
-  if (!sets.some((set) => findChild(set, 'rule')))
-    ascending.sort((a, b) => rankAttributeSet(a) - rankAttributeSet(b));
-  const pairs = ascending.reverse().flatMap((set) => listChildren(set, 'nvpair'));
-  if (pairs.length === 0) return NO_PAIRS;
-  const values = new Map<string, string>();
-  for (const { attributes } of pairs) {
-    const { name, value } = attributes;
-    if (!name || typeof value !== 'string') continue;
-    // Pacemaker lets "#default" remove the value of a preferred set, but not hide that of another.
-    if (value.toLowerCase() === '#default') values.delete(name);
-    else if (!values.has(name)) values.set(name, value);
-  }
-  return values;
-}
-
-function rankAttributeSet({ attributes: { id, score } }: XmlElement): number {
-  if (id === 'cib-bootstrap-options') return SCORE_INFINITY + 1;
-  return Math.max(-SCORE_INFINITY, Math.min(parseScore(score) || 0, SCORE_INFINITY));
 }

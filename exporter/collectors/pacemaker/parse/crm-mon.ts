@@ -126,7 +126,7 @@ function readState(
     resolveNode: (name) => resolveBundleContainerToHost(name, hosts),
   };
   const histories = readResourceHistories(root, names);
-  const events = readResourceAndFencingEvents(root, names, histories);
+  const events = readResourceAndFencingEvents(root, names, cib, histories);
   const getOperations = indexOperationsByResourceAndNode(histories);
   const resources = listed.resources
     .map((resource) => dropFailedDuplicateInstances(resource, { events }))

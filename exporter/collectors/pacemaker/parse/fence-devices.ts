@@ -1,6 +1,7 @@
 import { isFenceDevice } from '../resource-status.ts';
 import type { PacemakerResource } from '../state.ts';
-import type { Cib, NameValuePairs } from './cib.ts';
+import type { NameValuePairs } from './attribute-sets.ts';
+import type { Cib } from './cib.ts';
 import { isNonZeroDuration } from './values.ts';
 
 /**

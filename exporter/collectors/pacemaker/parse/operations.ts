@@ -1,7 +1,10 @@
 import type { ResourceManagerEvent } from '../../../model/service.ts';
 import { groupByKeys } from '../../../util/group-by.ts';
 import type { StrayInstance } from '../state.ts';
-import { isNonZeroDuration } from './values.ts';
+import type { Cib } from './cib.ts';
+import { readFencingEvents } from './fence-history.ts';
+import { stripCloneInstanceNumber } from './resources.ts';
+import { isCrmMonTrue, isNonZeroDuration, parseTime } from './values.ts';
 import {
   findChild,
   listChildren,
@@ -98,15 +101,24 @@ function findLastMigrationAway(
 export function readResourceAndFencingEvents(
   root: XmlElement | undefined,
   names: ResourceAndNodeNameResolver,
+  cib: Cib,
   histories: readonly ResourceOperationHistory[] = readResourceHistories(root, names),
 ): ResourceManagerEvent[] {
   const readSection = (name: string) => listChildren(findChild(root, name));
+  const uncleanNodes = readSection('nodes')
+    .filter(
+      ({ attributes }) =>
+        attributes.type === 'member' && isCrmMonTrue(attributes.unclean),
+    )
+    .map(({ attributes }) => attributes.name);
   const events = [
     ...histories.flatMap((history) =>
       history.operations.flatMap((operation) => readOperation(operation, history)),
     ),
-    ...readSection('failures').flatMap((failure) => readFailure(failure, names)),
-    ...readSection('fence_history').flatMap(readFencing),
+    ...readSection('failures').flatMap((failure) =>
+      readFailure(failure, names, cib, uncleanNodes),
+    ),
+    ...readFencingEvents(root),
   ];
   return sortNewestFirst(events.filter(({ time }) => time > 0));
 }
@@ -161,12 +173,13 @@ const hasLeftByMigration = ({
 function readFailure(
   { attributes }: XmlElement,
   names: ResourceAndNodeNameResolver,
+  cib: Cib,
+  uncleanNodes: readonly XmlAttributeValue[],
 ): ResourceManagerEvent[] {
   // The key has the form RESOURCE_TASK_INTERVAL.
   const key = `${attributes.op_key}`;
-  const resource = names.resolveResource(
-    key.slice(0, key.lastIndexOf(`_${attributes.task}_`)),
-  );
+  const id = key.slice(0, key.lastIndexOf(`_${attributes.task}_`));
+  const resource = names.resolveResource(id);
   const node = names.resolveNode(attributes.node);
   if (resource === undefined || node === undefined) return [];
   const time = readTime(attributes);
@@ -175,10 +188,17 @@ function readFailure(
   const durationMs = isNonZeroDuration(attributes.interval)
     ? undefined
     : parseDurationMs(attributes.exec);
+  const task = `${attributes.task}`;
+  const intervalMs = parseDurationMs(attributes.interval);
+  // The setting alone is no proof: Pacemaker ignores it without fencing, for example.
+  const causesFencing =
+    uncleanNodes.includes(attributes.node) &&
+    cib.findOnFail(stripCloneInstanceNumber(id), task, intervalMs) === 'fence';
   const details = {
-    task: `${attributes.task}`,
+    task,
     durationMs,
     call: parseCall(attributes),
+    ...(causesFencing && { causesFencing }),
   };
   return [{ time, kind: 'failed', resource, node, reason, ...details }];
 }
@@ -200,25 +220,6 @@ function formatReason({
     ? `${task}: ${result}. ${exitreason}`
     : `${task}: ${result}`;
   return reason.slice(0, MAX_REASON_LENGTH);
-}
-
-function readFencing({ attributes }: XmlElement): ResourceManagerEvent[] {
-  const { status, action, target, delegate, origin, completed } = attributes;
-  // The action "on" is unfencing.
-  if (status === 'pending' || action === 'on') return [];
-  const kind = status === 'success' ? 'fenced' : 'fencingFailed';
-  const by = String(delegate || origin);
-  return [{ time: parseTime(completed), kind, node: String(target), by }];
-}
-
-/**
- * Parses a time in crm_mon's output, such as `Mon Dec 21 18:36:07 2026` or `2026-12-21
- * 18:35:39Z`, to Unix time in milliseconds, and anything else to 0. Times are in UTC, because
- * pacemaker-status runs crm_mon in that time zone.
- */
-function parseTime(text: XmlAttributeValue): number {
-  const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
-  return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
 }
 
 /** Returns when an operation began or, if it recurs, when its result last changed. */

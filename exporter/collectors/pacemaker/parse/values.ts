@@ -1,6 +1,6 @@
 import type { XmlAttributeValue } from './xml.ts';
 
-// The spellings of booleans, roles and scores in Pacemaker's XML.
+// The spellings of booleans, roles, scores and times in Pacemaker's XML.
 
 /** The number that Pacemaker uses for INFINITY in scores and fail counts. */
 export const SCORE_INFINITY = 1_000_000;
@@ -61,3 +61,13 @@ export const isPromotedRole = createKeywordTest('promoted', 'master', 'promote')
 
 /** Whether a value is the unpromoted role (`Slave` in Pacemaker 2.0). */
 export const isUnpromotedRole = createKeywordTest('unpromoted', 'slave');
+
+/**
+ * Parses a time in crm_mon's output, such as `Mon Dec 21 18:36:07 2026` or `2026-12-21
+ * 18:35:39Z`, to Unix time in milliseconds, and anything else to 0. Times are in UTC, because
+ * pacemaker-status runs crm_mon in that time zone.
+ */
+export function parseTime(text: XmlAttributeValue): number {
+  const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
+  return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
+}

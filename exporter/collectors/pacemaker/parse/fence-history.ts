@@ -1,0 +1,69 @@
+import type { ResourceManagerEvent } from '../../../model/service.ts';
+import { groupBy } from '../../../util/group-by.ts';
+import { parseTime } from './values.ts';
+import { findChild, listChildren, type XmlElement } from './xml.ts';
+
+/** The delegate that Pacemaker records for `stonith_admin --confirm`, which uses no device. */
+export const MANUAL_CONFIRMATION = 'a human';
+
+/** The name and PID of Pacemaker's controller as a client of the fencer. Before 2.0, it was crmd. */
+const CONTROLLER_CLIENT = /^(pacemaker-controld|crmd)\b/;
+/** Requests that the fencer has merged end together, but their times are truncated to seconds. */
+const MERGED_WITHIN_MS = 1_000;
+
+type FenceEntry = XmlElement['attributes'];
+
+/** Reads the finished fencing actions in the section `fence_history` of crm_mon's root element. */
+export function readFencingEvents(
+  root: XmlElement | undefined,
+): ResourceManagerEvent[] {
+  const entries = listChildren(findChild(root, 'fence_history'))
+    .map(({ attributes }) => attributes)
+    // The action "on" is unfencing.
+    .filter(({ status, action }) => status !== 'pending' && action !== 'on');
+  const successesByTarget = groupBy(entries.filter(isSuccess), ({ target }) => target);
+  return entries.map((entry) => {
+    const event = {
+      time: parseTime(entry.completed),
+      node: String(entry.target),
+      by: String(entry.delegate || entry.origin),
+    };
+    if (!isSuccess(entry)) return { ...event, kind: 'fencingFailed' };
+    const requestedOn = findRequestingNode(
+      findFirstRequest(entry, successesByTarget.get(entry.target) ?? []),
+    );
+    return { ...event, kind: 'fenced', ...(requestedOn && { requestedOn }) };
+  });
+}
+
+const isSuccess = ({ status }: FenceEntry): boolean => status === 'success';
+
+/**
+ * Returns the request that caused a fencing. While an agent runs, the fencer merges further
+ * requests into the first, such as that of the controller when it misses the node. The first one
+ * ends first, and crm_mon lists the newest first.
+ */
+function findFirstRequest(
+  entry: FenceEntry,
+  successes: readonly FenceEntry[],
+): FenceEntry {
+  const time = parseTime(entry.completed);
+  return (
+    successes
+      .filter(
+        ({ completed }) => Math.abs(parseTime(completed) - time) <= MERGED_WITHIN_MS,
+      )
+      .at(-1) ?? entry
+  );
+}
+
+/** Returns the node on which a client other than the controller has asked for a fencing. */
+function findRequestingNode({
+  client,
+  origin,
+  delegate,
+}: FenceEntry): string | undefined {
+  const isRequest =
+    client && !CONTROLLER_CLIENT.test(client) && delegate !== MANUAL_CONFIRMATION;
+  return (isRequest && origin) || undefined;
+}
