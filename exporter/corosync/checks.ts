@@ -494,7 +494,7 @@ export const CorosyncDuplicateNode = defineCheck({
   },
 });
 
-/** Fails when a node has left the cluster without a clean shutdown, until shortly after its return. */
+/** Fails when a node has left without a clean shutdown or was fenced, until shortly after its return. */
 export const CorosyncNodeVanished = defineCheck({
   id: 'CorosyncNodeVanished',
   followsAbsenceOf: 'node',

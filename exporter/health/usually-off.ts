@@ -4,6 +4,7 @@ import {
   CorosyncSplitBrainRisk,
 } from '../corosync/checks.ts';
 import { findOpenAbsence } from '../corosync/problems/departures.ts';
+import { listLastFailures } from '../corosync/problems/last-failures.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import { HOUR_SECONDS } from '../util/time.ts';
 import { applyAlertDelayOverrides } from './overrides.ts';
@@ -63,12 +64,13 @@ const mute = (problem: Problem): Problem => ({
  */
 export function dropOldFailuresOfMutedNodes(
   problems: readonly Problem[],
-  { membershipStats, settings: { usuallyOff = [], overrides } }: ClusterSnapshot,
+  state: ClusterSnapshot,
 ): readonly Problem[] {
+  const { usuallyOff = [], overrides } = state.settings;
   const isOld = ({ labels }: Problem): boolean =>
-    membershipStats.some(
-      ({ node, failureAgeSeconds = 0 }) =>
-        node.name === labels.node && failureAgeSeconds >= HOUR_SECONDS,
+    listLastFailures(state).some(
+      ({ node, detectedSecondsAgo }) =>
+        node.name === labels.node && detectedSecondsAgo >= HOUR_SECONDS,
     );
   // The settings decide, because a node that is back has no problem that could be muted.
   const isAbsenceMuted = ({
@@ -88,8 +90,8 @@ export function dropOldFailuresOfMutedNodes(
     (each) =>
       !(
         each.check.id === CorosyncNodeVanished.id &&
-        isOld(each) &&
-        isAbsenceMuted(each)
+        isAbsenceMuted(each) &&
+        isOld(each)
       ),
   );
 }

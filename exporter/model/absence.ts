@@ -70,6 +70,12 @@ export interface AbsenceEvidence {
   readonly wasFencedAsMember?: boolean | undefined;
   /** The resource whose stop had failed there before the fencing. */
   readonly failedStop?: string | undefined;
+  /** The resource whose operation with `on-fail=fence` had failed there. */
+  readonly failedResource?: string | undefined;
+  /** The node on which a client other than Pacemaker's controller asked for the fencing. */
+  readonly requestedOn?: string | undefined;
+  /** The node that fenced it had been absent too, as when a cluster starts without a node. */
+  readonly hasFencerRestarted?: boolean | undefined;
 }
 
 /** Why a node was absent, as far as the evidence shows it. */
@@ -100,13 +106,15 @@ const PHRASES = {
   shutDown: ({ nodes }) => `Corosync stopped on ${nodes}`,
   fencedAfterFailedStop: ({ nodes, was, fencedBy, failedStop }) =>
     `${nodes} ${was} fenced by ${fencedBy} after ${failedStop} did not stop`,
+  fencedAfterFailure: ({ nodes, was, fencedBy, failedResource }) =>
+    `${nodes} ${was} fenced by ${fencedBy} after ${failedResource} failed there`,
+  fencedOnRequest: ({ nodes, was, fencedBy, requestedOn }) =>
+    `${nodes} ${was} fenced by ${fencedBy} on a request from ${requestedOn}`,
   stoppedAndFenced: ({ nodes, was, fencedBy }) =>
     `Corosync stopped on ${nodes}, which ${was} fenced by ${fencedBy}`,
   isolatedAndFenced: ({ nodes, was, fencedBy }) =>
     `${nodes} ${was} isolated, then fenced by ${fencedBy}`,
   fenced: ({ nodes, was, fencedBy }) => `${nodes} ${was} fenced by ${fencedBy}`,
-  silentAndFenced: ({ nodes, was, fencedBy }) =>
-    `${nodes} stopped responding and ${was} fenced by ${fencedBy}`,
   watchdogReset: ({ nodes, was, its }) =>
     `${nodes} ${was} probably reset by ${its} watchdog`,
   isolatedAndReset: ({ nodes, was }) =>
@@ -128,7 +136,10 @@ const PHRASES = {
 /** Explains why a node left the cluster. It says no more than the evidence shows. */
 export function explainAbsence(absence: Absence): AbsenceExplanation {
   const reason = findReason(absence);
-  const details = [describeObservation(reason, absence), ...listCircumstances(absence)];
+  const details = [
+    describeObservation(reason, absence),
+    ...listCircumstances(reason, absence),
+  ];
   const describe = (nodes: string, count = 1): string =>
     PHRASES[reason]({
       ...absence,
@@ -157,8 +168,10 @@ function findReason(absence: Absence): AbsenceReason {
     // A node without quorum stops its resources, so a failed stop can be a consequence.
     if (ownRecord === 'isolated') return 'isolatedAndFenced';
     if (absence.failedStop !== undefined) return 'fencedAfterFailedStop';
+    if (absence.failedResource !== undefined) return 'fencedAfterFailure';
     if (kind === 'shutDown') return 'stoppedAndFenced';
-    return absence.wasFencedAsMember ? 'fenced' : 'silentAndFenced';
+    // The times prove nothing: Corosync can miss a healthy node before the fence agent confirms.
+    return absence.requestedOn === undefined ? 'fenced' : 'fencedOnRequest';
   }
   if (kind === 'shutDown' || (kind === 'left' && absence.wasShutdownRequested)) {
     if (absence.wasClusterStopped) return 'clusterStopped';
@@ -188,6 +201,12 @@ function describeObservation(
       return `approved until ${formatClock(approvedUntil)}`;
     case 'clusterStopped':
       return 'the whole cluster was stopped';
+    case 'fenced':
+      return 'the reason is not recorded';
+    case 'fencedAfterFailure':
+      return 'the operation has on-fail=fence';
+    case 'fencedOnRequest':
+      return 'a program other than Pacemaker asked for it, such as dlm_controld or stonith_admin';
     case 'watchdogReset':
       return `after ${links ?? 'it lost quorum'}`;
     case 'isolated':
@@ -220,12 +239,13 @@ const CONFIGURATION_CLAUSES = {
   reloadRefused: 'a reload of corosync.conf was refused at about that time',
 };
 
-const listCircumstances = ({
-  wasUnseen,
-  ranUntil,
-  mode,
-  configuration,
-}: Absence): (string | undefined)[] => [
+const listCircumstances = (
+  reason: AbsenceReason,
+  { requestedOn, wasUnseen, ranUntil, mode, configuration }: Absence,
+): (string | undefined)[] => [
+  requestedOn !== undefined && reason !== 'fencedOnRequest'
+    ? `the fencing was requested from ${requestedOn}`
+    : undefined,
   wasUnseen
     ? 'at that time or earlier: the other nodes missed it after their boot'
     : undefined,

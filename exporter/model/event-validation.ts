@@ -40,6 +40,8 @@ const EVIDENCE_FIELDS: FieldValidators = {
   journalBootId: optional(isString),
   fencedBy: optional(isString),
   failedStop: optional(isString),
+  failedResource: optional(isString),
+  requestedOn: optional(isString),
 };
 const COMMON_FIELDS: FieldValidators = {
   time: isTimestampMs,
@@ -62,7 +64,11 @@ const RESOURCE_FIELDS: FieldValidators = {
   call: optional(Number.isFinite),
   service: optional(isString),
 };
-const FENCING_FIELDS: FieldValidators = { by: isString, node: isString };
+const FENCING_FIELDS: FieldValidators = {
+  by: isString,
+  node: isString,
+  requestedOn: optional(isString),
+};
 
 const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {
   up: {},
@@ -94,6 +100,7 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
     ...RESOURCE_FIELDS,
     reason: isString,
     task: optional(isString),
+    causesFencing: optional(isBoolean),
     durationMs: optional(isDurationMs),
   },
   duplicate: { ...RESOURCE_FIELDS, other: isString },

@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, test } from 'vitest';
 import {
@@ -12,7 +10,17 @@ import {
 import type { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { runMayRebootOnNode } from '../lab/may-reboot.ts';
-import { pollUntil } from '../lab/processes.ts';
+import {
+  bootNode3AfterFencing,
+  createResource,
+  enableFencing,
+  fenceNode3,
+  getExporter,
+  pair,
+  waitFor,
+  waitForMetric,
+  waitUntilStored,
+} from './lab-fencing.ts';
 import { hasHistoryFile, readHistoryFile, readIncidentTitles } from './lab-history.ts';
 
 // Each way in which a node can go away, on a real cluster. RUNS repeats them.
@@ -24,55 +32,6 @@ interface Scenario {
   run(site: ClusterStack): Promise<void>;
   /** The title of the last incident on every node. */
   readonly title: RegExp;
-}
-
-async function waitFor(what: string, isSo: () => boolean | Promise<boolean>) {
-  if (!(await pollUntil(isSo, 150_000, 250)))
-    throw new Error(`Never happened: ${what}`);
-}
-
-const getExporter = (site: ClusterStack, id: number) =>
-  site.exporters[id - 1] as Exporter;
-
-const waitForMetric = (site: ClusterStack, id: number, pattern: RegExp) =>
-  waitFor(`${pattern}`, async () =>
-    pattern.test((await getExporter(site, id).scrape()).body),
-  );
-
-const waitUntilStored = ({ lab }: ClusterStack, id: number, text: string) =>
-  waitFor(
-    text,
-    () => hasHistoryFile(lab, id) && readHistoryFile(lab, id).includes(text),
-  );
-
-const createResource = (xml: string) =>
-  `cibadmin --create --scope resources --xml-text '${xml}'`;
-const pair = (name: string, value: string) =>
-  `<instance_attributes id="${name}s"><nvpair id="${name}" name="${name}" value="${value}"/></instance_attributes>`;
-
-async function enableFencing(site: ClusterStack): Promise<void> {
-  await site.run(
-    2,
-    createResource(
-      `<primitive id="device" class="stonith" type="fence_legacy">${pair('pcmk_host_list', 'node3')}</primitive>`,
-    ),
-    'crm_attribute --name stonith-enabled --update true',
-  );
-  await waitForMetric(site, 1, /^pacemaker_resource_running\{resource="device".* 1$/m);
-}
-
-/** Cuts the power of node3 when the fence device is called. */
-async function fenceNode3(site: ClusterStack): Promise<void> {
-  await waitFor('fencing', () => existsSync(join(site.lab.sharedMemory, 'fencing')));
-  await sleep(1_000);
-  await cutPower(site, 3);
-}
-
-async function bootNode3AfterFencing(site: ClusterStack): Promise<void> {
-  await waitUntilStored(site, 1, '"kind":"fenced"');
-  await site.lab.waitForMembership(1, [1, 2]);
-  site.lab.heal();
-  await bootNodes(site, 3);
 }
 
 const scenarios: Record<string, Scenario> = {
@@ -149,7 +108,7 @@ const scenarios: Record<string, Scenario> = {
       await cutPower(site, 3);
       await bootNode3AfterFencing(site);
     },
-    title: /^node3 stopped responding and was fenced by node[12]$/,
+    title: /^node3 was fenced by node[12]$/,
   },
   'a switch failure with armed watchdogs': {
     stack: { proxmox: true },

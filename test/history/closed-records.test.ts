@@ -253,7 +253,7 @@ test('a fencing stays with its machine when ring numbers and names are used agai
   );
   machine.store.putEvent({ time: Date.now(), kind: 'fenced', node: 'c', by: 'a' });
   expect(machine.departures).toEqual([
-    'c stopped responding and was fenced by a',
+    'c was fenced by a',
     'Corosync stopped on a',
     'b left unexpectedly',
   ]);
@@ -436,7 +436,7 @@ test('a fencing is matched by the name that Pacemaker has for a node, also after
     by: 'a',
   });
   machine.configure('ab');
-  expect(machine.departures).toEqual(['c stopped responding and was fenced by a']);
+  expect(machine.departures).toEqual(['c was fenced by a']);
 });
 
 test('a ring that forms right after a closing does not keep the name of the removed node', () => {

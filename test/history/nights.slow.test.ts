@@ -63,7 +63,7 @@ const faults: Record<string, Fault> = {
   },
   isolationWithFencing: {
     reason: 'isolatedAndFenced',
-    weaker: ['silentAndFenced', 'isolatedAndReset'],
+    weaker: ['fenced', 'isolatedAndReset'],
     async run(cluster, id, other, wait) {
       await isolate(cluster, id);
       await cluster.crash(id);
@@ -75,7 +75,7 @@ const faults: Record<string, Fault> = {
   },
   failedStop: {
     reason: 'fencedAfterFailedStop',
-    weaker: ['fenced', 'silentAndFenced'],
+    weaker: ['fenced'],
     async run(cluster, id, other, wait) {
       await cluster.failStop('web', id);
       cluster.recordFencing(id, other);
@@ -85,7 +85,7 @@ const faults: Record<string, Fault> = {
     },
   },
   crashWithFencing: {
-    reason: 'silentAndFenced',
+    reason: 'fenced',
     weaker: ['crashed'],
     async run(cluster, id, other, wait) {
       await cluster.crash(id);

@@ -101,7 +101,7 @@ test('after an upgrade and a crash, the history has the old events and the crash
   expect(titles).toEqual(
     expect.arrayContaining([
       'node1 crashed or lost power',
-      'node3 stopped responding and was fenced by node1',
+      'node3 was fenced by node1',
     ]),
   );
   expect(history.timeline.find(({ time }) => time === 1_798_000_200_001)).toMatchObject(

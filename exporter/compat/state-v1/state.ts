@@ -42,17 +42,18 @@ const KINDS_AFTER_V1: ReadonlySet<ClusterEvent['kind']> = new Set([
 const listEventsV1 = (events: readonly ClusterEvent[]): readonly object[] =>
   events
     .filter(({ kind }) => !KINDS_AFTER_V1.has(kind))
-    .map((event) =>
-      'resource' in event
-        ? {
-            ...event,
-            task: undefined,
-            durationMs: undefined,
-            call: undefined,
-            service: undefined,
-          }
-        : event,
-    );
+    .map((event) => {
+      if (event.kind === 'fenced') return { ...event, requestedOn: undefined };
+      if (!('resource' in event)) return event;
+      return {
+        ...event,
+        task: undefined,
+        durationMs: undefined,
+        call: undefined,
+        service: undefined,
+        causesFencing: undefined,
+      };
+    });
 
 /**
  * Maps the peer reports to `views` in /api/v1/state. Membership records are left out,

@@ -16,6 +16,9 @@ const FAILED_START_MS = 10_000;
 /** The most clean stops of one node within an hour that count as planned work. */
 export const MAX_PLANNED_STOPS = 3;
 
+/** The scheduler logs why it fences a node, but only on the node that is the DC at that time. */
+const SHOW_FENCING_DECISIONS = "journalctl -u pacemaker --grep='will be fenced'";
+
 /** Returns the last absence of a node, even if it is over. `events` is ordered newest first. */
 export function findLastAbsence(
   nodeId: number | undefined,
@@ -121,7 +124,7 @@ export function suggestCommandForAbsence(
   localId: number | undefined,
   isMember = false,
 ): string {
-  const { node, kind, until, journalBootId, failedStop } = absence;
+  const { node, kind, until, journalBootId, failedStop, failedResource } = absence;
   // Only a node that is back can show whether it has rebooted.
   const isBack =
     isMember || until !== undefined || kind === 'crashed' || kind === 'isolated';
@@ -129,15 +132,22 @@ export function suggestCommandForAbsence(
   const runOnNode = (command: string) =>
     wrapCommandInSshIfRemote(node, localId, command);
   if (isPlanned) return runOnNode('systemctl status corosync');
-  // After a reboot, the end of the earlier boot shows the failed stop.
-  if (reason === 'fencedAfterFailedStop' && kind !== 'crashed') {
-    const command = sh`journalctl -u pacemaker --since=-1h --grep=${failedStop}`;
+  // After a reboot, the end of the earlier boot shows the failed operation.
+  const hasOperationFailed =
+    reason === 'fencedAfterFailedStop' || reason === 'fencedAfterFailure';
+  if (hasOperationFailed && kind !== 'crashed') {
+    const command = sh`journalctl -u pacemaker --since=-1h --grep=${failedStop ?? failedResource}`;
     return isBack ? runOnNode(command) : command;
   }
   if (reason === 'lostContact')
     return 'journalctl -u corosync --since=-1h   # compare it with the other side';
-  if (reason === 'fenced')
-    return `${sh`stonith_admin --history ${node.name} --verbose`}   # shows who asked for it`;
+  const showFencing = sh`stonith_admin --history ${node.name} --verbose`;
+  if (reason === 'fencedOnRequest')
+    return `${showFencing}   # shows the program that asked`;
+  if (reason === 'fenced') {
+    const hint = isBack ? '' : `. If ${node.name} stays away, look at its console`;
+    return `${showFencing}; ${SHOW_FENCING_DECISIONS}   # repeat the second command on each node${hint}`;
+  }
   if (!isBack && node.id !== localId)
     return `${sh`ping -c 3 ${node.name}`}   # if it does not answer, look at its console`;
   if (kind !== 'crashed') return runOnNode('journalctl -u corosync --since=-1h');

@@ -1,6 +1,5 @@
-import { type Absence, listNodesThatLostContact } from '../../model/absence.ts';
+import { listNodesThatLostContact } from '../../model/absence.ts';
 import type { CheckDefinition } from '../../model/check.ts';
-import { getAbsence, isNodeFailure } from '../../model/event.ts';
 import { isNodeReachable } from '../../model/link.ts';
 import {
   getNodeMetricLabels,
@@ -30,6 +29,7 @@ import {
   suggestCommandForAbsence,
   wasShutDownCleanly,
 } from './departures.ts';
+import { listLastFailures } from './last-failures.ts';
 import { leadWithIsolatingFault } from './own-network.ts';
 
 /**
@@ -146,14 +146,14 @@ type FailureInputs = FinderInputs<
 >;
 
 /**
- * Finds nodes that have left unexpectedly and are still away, or have just returned. A mutual loss
+ * Finds nodes that have left unexpectedly or were fenced, and are still away, or have just returned. A mutual loss
  * of contact is reported for both sides, as it was while it lasted.
  */
 export function findRecentNodeFailures(
   state: FailureInputs,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
-  const { membershipStats, members = [], peerReports, peerHistoryWaitSeconds } = state;
+  const { members = [], peerReports, peerHistoryWaitSeconds } = state;
   // A peer may have seen a clean shutdown before this exporter started, or before a partition
   // merged. A failure that was detected before the wait began has been reported already.
   const isAlone = members.length > 1 && Object.keys(peerReports).length < 2;
@@ -162,22 +162,16 @@ export function findRecentNodeFailures(
     (peerHistoryWaitSeconds !== undefined &&
       ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
   const problemsByNodeId = new Map<number, Problem>();
-  for (const { node, lastFailureAt, failureAgeSeconds } of membershipStats) {
-    if (failureAgeSeconds === undefined) continue;
-    const failure = state.events
-      .filter(isNodeFailure)
-      .find((each) => each.node.id === node.id && each.time === lastFailureAt);
-    const absence: Absence = failure
-      ? getAbsence(failure)
-      : { node, time: lastFailureAt ?? 0, kind: 'leftUnexpectedly' };
+  for (const { node, absence, detectedSecondsAgo } of listLastFailures(state)) {
     const isMember = members.includes(node.id);
     const isAway =
       !isMember &&
-      hasLeftUnexpectedly(node.id, state.events) &&
+      (hasLeftUnexpectedly(node.id, state.events) ||
+        findOpenAbsence(node.id, state.events)?.time === absence.time) &&
       listConfiguredNodes(state).some(({ id }) => id === node.id);
     const rejoinedAt = findRejoinTime(absence, state.events) ?? -Infinity;
     // A crash that no node saw is detected only after the return.
-    const ageSeconds = Math.min(failureAgeSeconds, (state.time - rejoinedAt) / 1000);
+    const ageSeconds = Math.min(detectedSecondsAgo, (state.time - rejoinedAt) / 1000);
     if (!isAway && ageSeconds >= AFTER_RETURN_SECONDS) continue;
     const bothSides = listNodesThatLostContact(absence);
     const recovery = `${bothSides.length > 0 ? 'contact' : node.name} is back. Earlier, `;
@@ -187,7 +181,7 @@ export function findRecentNodeFailures(
     };
     const options = {
       ...(isAway ? leadWithIsolatingFault(state, details) : details),
-      forSeconds: awaitsPeers(failureAgeSeconds)
+      forSeconds: awaitsPeers(detectedSecondsAgo)
         ? PEER_HISTORY_WAIT_SECONDS
         : undefined,
     };

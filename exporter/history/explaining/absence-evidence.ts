@@ -33,6 +33,8 @@ const RECENT_MS = 120_000;
 /** How much later than a departure an exporter can notice something that preceded it. */
 const NOTICE_DELAY_MS = 10_000;
 
+type Fencing = Extract<ClusterEvent, { readonly by: string }>;
+
 /** The events about one node, and those about the whole cluster. Each list is newest first. */
 interface NodeEvents {
   readonly departures: readonly NodeDepartureEvent[];
@@ -40,7 +42,7 @@ interface NodeEvents {
 }
 
 /**
- * Adds to each departure what the other events show about it: fencing, failed stops, failed
+ * Adds to each departure what the other events show about it: fencing and its reason, failed
  * links and the operator's actions. `timeline` is ordered newest first.
  */
 export function addEvidenceToDepartures(
@@ -51,12 +53,14 @@ export function addEvidenceToDepartures(
   // An ID can pass to a machine with another name, and a name to another ID.
   const getNodeKey = (departure: NodeDepartureEvent): string =>
     `${getDepartedNode(departure).id} ${getDepartedNode(departure).name}`;
-  // Most events are operations, which are evidence only if their resource has failed to stop.
-  const failedToStop = new Set(
-    timeline.filter(isFailedStop).flatMap(listAffectedResourceIds),
+  // Most events are operations, which are evidence only if their resource has caused a fencing.
+  const suspects = new Set(
+    timeline
+      .filter((event) => isFailedStop(event) || hasOnFailFence(event))
+      .flatMap(listAffectedResourceIds),
   );
   const candidates = timeline.filter(
-    (event) => !('resource' in event) || failedToStop.has(event.resource),
+    (event) => !('resource' in event) || suspects.has(event.resource),
   );
   const eventsByNodeKey = new Map(
     Array.from(groupBy(departures, getNodeKey), ([key, own]): [string, NodeEvents] => {
@@ -158,20 +162,23 @@ function collectEvidence(
   const listRecent = (windowMs: number) =>
     earlier.filter((event) => event.time > Math.max(time - windowMs, joinedAt));
   const fencing = findFencing(departure, events, allDepartures);
+  const sinceLastAbsence = listRecent(SHUTDOWN_WINDOW_MS).filter(isSincePrevious);
+  const wasShutdownRequested =
+    departure.kind === 'membership' && sinceLastAbsence.some(isShutdownRequest);
   return {
     fencedBy: fencing?.by,
     wasFencedAsMember: fencing && fencing.time + FENCING_TIME_ERROR_MS < time,
-    failedStop:
-      fencing && findFailedStop(listRecent(SHUTDOWN_WINDOW_MS).filter(isSincePrevious)),
+    failedStop: fencing && findUnrecoveredResource(sinceLastAbsence, isFailedStop),
+    failedResource:
+      fencing && findUnrecoveredResource(sinceLastAbsence, hasOnFailFence),
+    requestedOn: fencing?.requestedOn,
     failedLinks:
       departure.evidence?.ownRecord === 'isolated'
         ? listFailedLinks(listRecent(RECENT_MS))
         : undefined,
-    wasShutdownRequested:
-      departure.kind === 'membership' &&
-      listRecent(SHUTDOWN_WINDOW_MS).some(
-        (event) => isShutdownRequest(event) && isSincePrevious(event),
-      ),
+    wasShutdownRequested,
+    hasFencerRestarted:
+      fencing && hasExecutorRestarted(fencing, departure, allDepartures),
     // A mode that was set until the next reboot ends without an event.
     mode: (['maintenance', 'standby'] as const).find(
       (mode) =>
@@ -193,40 +200,64 @@ function findFencing(
   departure: NodeDepartureEvent,
   { departures, others }: NodeEvents,
   allDepartures: readonly NodeDepartureEvent[],
-): { readonly by: string; readonly time: number } | undefined {
+): Fencing | undefined {
   return others
     .flatMap((event) => (event.kind === 'fenced' ? [event] : []))
-    .filter(({ time, by }) => {
+    .filter((fencing) => {
+      const { time } = fencing;
       const owner =
         departures.find((each) => isOpenAt(each, time)) ??
         departures.filter((each) => each.time > time).at(-1);
       if (owner !== departure) return false;
       if (Math.abs(time - departure.time) < FENCING_WINDOW_MS) return true;
-      // A cluster that starts fences the nodes which it has not seen, however they had left.
-      const hasExecutorRestarted = allDepartures.some(
-        (each) =>
-          getDepartedNode(each).name === by &&
-          each.time < time &&
-          (each.until ?? Infinity) > departure.time,
-      );
+      // After a clean exit of Corosync, only services that were left behind explain a slow fencing.
+      const needsFencing =
+        departure.kind === 'loss' ||
+        (Boolean(departure.resources?.length) &&
+          time - departure.time < SHUTDOWN_WINDOW_MS);
       return (
-        time > departure.time && departure.kind === 'loss' && !hasExecutorRestarted
+        time > departure.time &&
+        needsFencing &&
+        !hasExecutorRestarted(fencing, departure, allDepartures)
       );
     })
     .at(-1);
 }
 
+/**
+ * Whether the node that executed a fencing was absent too, between the departure and the fencing.
+ * A cluster that starts fences the nodes which it has not seen, however they had left.
+ */
+const hasExecutorRestarted = (
+  { by, time }: Fencing,
+  departure: NodeDepartureEvent,
+  allDepartures: readonly NodeDepartureEvent[],
+): boolean =>
+  allDepartures.some(
+    (each) =>
+      each !== departure &&
+      getDepartedNode(each).name === by &&
+      each.time < time &&
+      (each.until ?? Infinity) > departure.time,
+  );
+
+const hasOnFailFence = (event: ClusterEvent): boolean =>
+  event.kind === 'failed' && event.causesFencing === true;
+
 /** Events of earlier releases have no `task`, but the reason has always begun with it. */
 const isFailedStop = (event: ClusterEvent): boolean =>
   event.kind === 'failed' && event.reason.startsWith('stop:');
 
-/** Returns the resource whose last operation is a failed stop. */
-function findFailedStop(events: readonly ClusterEvent[]): string | undefined {
+/** Returns the first resource whose last operation is a failure of the given kind. */
+function findUnrecoveredResource(
+  events: readonly ClusterEvent[],
+  isFailure: (event: ClusterEvent) => boolean,
+): string | undefined {
   const operations = events.filter((event) => 'resource' in event);
   const lastOperations = [...groupBy(operations, ({ resource }) => resource).values()];
   return lastOperations
     .map(([last]) => last)
-    .filter(isFailedStop)
+    .filter(isFailure)
     .at(-1)?.resource;
 }
 

@@ -168,6 +168,7 @@ export class ObservedEventRecorder {
     for (const imported of events.sort((a, b) => a.time - b.time)) {
       const event = this.#identifyFailure(imported);
       if (!this.#store.markSeen(event)) {
+        this.#addFencingReason(event);
         onKnown?.(event);
         continue;
       }
@@ -191,11 +192,20 @@ export class ObservedEventRecorder {
     return { ...event, id: first.task && first.task !== event.task ? withTask : plain };
   }
 
+  /** Adds the reason for a fencing to a known event. A peer of an earlier release sends none. */
+  #addFencingReason(event: ClusterEvent): void {
+    const reason = getFencingReason(event);
+    const stored = reason && this.#store.findEvent(getEventId(event));
+    if (stored && !getFencingReason(stored))
+      this.#store.putEvent({ ...stored, ...reason });
+  }
+
   /** Updates a known event from a peer's version of it. */
   #update(event: ClusterEvent): void {
     const stored = this.#store.findEvent(getEventId(event));
     // A node that was away finds events in Pacemaker's list, dated by a clock that it does not know.
-    if (stored && isDatedBetter(event, stored)) this.#store.putEvent(event);
+    if (stored && isDatedBetter(event, stored))
+      this.#store.putEvent({ ...event, ...getFencingReason(stored) });
     // A peer sends an alert again with its duration when it has ended.
     else if (event.kind === 'alert' && stored?.kind === 'alert')
       this.#updateAlert(stored, event);
@@ -209,6 +219,16 @@ export class ObservedEventRecorder {
     if (stored.durationMs === undefined && durationMs !== undefined)
       this.#store.putEvent({ ...stored, durationMs, summary });
   }
+}
+
+/** Returns the keys of an event that say why a node was fenced, if it has any. */
+function getFencingReason(
+  event: ClusterEvent,
+): { readonly requestedOn: string } | { readonly causesFencing: true } | undefined {
+  if (event.kind === 'failed' && event.causesFencing) return { causesFencing: true };
+  return event.kind === 'fenced' && event.requestedOn !== undefined
+    ? { requestedOn: event.requestedOn }
+    : undefined;
 }
 
 /** Whether one version of an event comes from a closer witness than another. */

@@ -186,7 +186,7 @@ async function testWatchdog(): Promise<void> {
     await recordText(
       `status page of node${node}`,
       pageSection(node, 'history'),
-      /node1 stopped responding and was fenced.*fenced node1.*db started on node2/,
+      /node1 was fenced.*fenced node1.*db started on node2/,
     );
 
   beginScenario('node1 rejoins');
@@ -195,7 +195,7 @@ async function testWatchdog(): Promise<void> {
     await recordText(
       `status page of node${node}`,
       pageSection(node, 'history'),
-      /node1 (was isolated, then|stopped responding and was) fenced[^;]*/,
+      /node1 was (isolated, then )?fenced[^;]*/,
     );
   await waitForText(pageSection(2, 'services'), /db running node2 can fail over/);
 }

@@ -1,0 +1,74 @@
+import { expect, test } from 'vitest';
+import { addEvidenceToDepartures } from '../../exporter/history/explaining/absence-evidence.ts';
+import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
+
+const NODE3 = { id: 3, name: 'node3' };
+const LEFT_AT = 1_000_000;
+const at = (seconds: number) => ({ time: LEFT_AT + 1000 * seconds, node: 'node3' });
+const failed = (seconds: number, causesFencing?: true) =>
+  ({
+    kind: 'failed',
+    ...at(seconds),
+    resource: 'web',
+    reason: 'monitor: error',
+    causesFencing,
+  }) as const;
+const fenced = { kind: 'fenced', ...at(8), by: 'node1' } as const;
+
+test.each<[string, ClusterEvent[], string]>([
+  [
+    'a failure with on-fail=fence',
+    [fenced, failed(-5, true)],
+    ' after web failed there',
+  ],
+  ['an ordinary failure', [fenced, failed(-5)], ''],
+  [
+    'a failure that was recovered',
+    [fenced, { kind: 'started', ...at(-58), resource: 'web' }, failed(-60, true)],
+    '',
+  ],
+  ['a failure an hour earlier', [fenced, failed(-3600, true)], ''],
+  ['a request', [{ ...fenced, requestedOn: 'node2' }], ' on a request from node2'],
+])(
+  'a fencing after %s has only the reason that the events show',
+  (_, events, reason) => {
+    const loss: ClusterEvent = {
+      kind: 'loss',
+      time: LEFT_AT,
+      node: NODE3,
+      resources: [],
+    };
+    const timeline = [loss, ...events].sort((a, b) => b.time - a.time);
+    const explained = addEvidenceToDepartures(timeline, []).find(
+      ({ kind }) => kind === 'loss',
+    );
+    expect(describeEvent(explained)[0]).toBe(`node3 was fenced by node1${reason}`);
+  },
+);
+
+test.each(['before', 'after'])(
+  'the reason is kept if a peer of an earlier release sends the events %s Pacemaker lists them',
+  (order) => {
+    const store = new HistoryStore();
+    const recorder = new ObservedEventRecorder(store, () => {});
+    const steps = [
+      () => {
+        const events = [fenced, failed(-5)].map((each) => ({ ...each, clock: 'peer' }));
+        recorder.merge({ id: 2, name: 'node2' }, { events, records: [] }, Date.now());
+      },
+      () =>
+        recorder.recordServiceEvents([
+          { ...fenced, requestedOn: 'node2' },
+          failed(-5, true),
+        ]),
+    ];
+    for (const step of order === 'before' ? steps : steps.reverse()) step();
+    expect([...store.events].sort((a, b) => a.time - b.time)).toMatchObject([
+      { causesFencing: true, clock: 'peer' },
+      { requestedOn: 'node2', clock: 'peer' },
+    ]);
+  },
+);

@@ -1,0 +1,112 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { minutes, SimulatedCluster, seconds } from './simulated-cluster.ts';
+
+afterEach(() => vi.useRealTimers());
+
+const ALL = [1, 2, 3];
+
+async function start(serviceNodeId = 1): Promise<SimulatedCluster> {
+  const cluster = await SimulatedCluster.start(3);
+  cluster.startResource('web', serviceNodeId);
+  // An exporter reads Pacemaker only if there was a resource at its start.
+  await cluster.upgradeExporter(...ALL);
+  await cluster.advance(20 * minutes);
+  return cluster;
+}
+
+async function listAlerts(cluster: SimulatedCluster, id: number) {
+  const { problems } = await cluster.readState(id);
+  return problems.filter(({ check }) => check.id === 'CorosyncNodeVanished');
+}
+
+/** Lets Corosync exit cleanly on node3, and Pacemaker fence the node this much later. */
+async function fenceAfterCleanExit(cluster: SimulatedCluster, delayMs: number) {
+  await cluster.stopCorosync(3);
+  await cluster.crash(3);
+  await cluster.heal();
+  await cluster.advance(delayMs);
+  cluster.recordFencing(3, 2);
+  await cluster.poll();
+}
+
+const STOPPED_AND_FENCED = [
+  {
+    cause: expect.stringContaining(
+      'Corosync stopped on node3, which was fenced by node2',
+    ),
+  },
+];
+
+test('a fencing after a clean exit is reported until seven minutes after the return, and is no loss', async () => {
+  const cluster = await start();
+  await fenceAfterCleanExit(cluster, 8 * seconds);
+  await cluster.advance(30 * minutes);
+  expect(await listAlerts(cluster, 1)).toMatchObject(STOPPED_AND_FENCED);
+  await cluster.boot(3);
+  await cluster.advance(5 * minutes);
+  for (const id of ALL) {
+    expect(await listAlerts(cluster, id)).toMatchObject(STOPPED_AND_FENCED);
+    const { membershipStats } = await cluster.readState(id);
+    expect(membershipStats.map(({ failures }) => failures)).toEqual([0, 0, 0]);
+  }
+  await cluster.advance(3 * minutes);
+  for (const id of ALL) expect(await listAlerts(cluster, id)).toEqual([]);
+});
+
+test('a restart of Corosync after the return does not end that alert', async () => {
+  const cluster = await start();
+  await fenceAfterCleanExit(cluster, 8 * seconds);
+  await cluster.boot(3);
+  await cluster.advance(1 * minutes);
+  await cluster.stopCorosync(3);
+  await cluster.restartCorosync(3);
+  expect(await listAlerts(cluster, 1)).toMatchObject(STOPPED_AND_FENCED);
+});
+
+test.each([
+  ['left a service behind', 3, STOPPED_AND_FENCED],
+  ['ran no service', 1, []],
+])('a fencing three minutes after a clean exit that %s', async (_, nodeId, alerts) => {
+  const cluster = await start(nodeId);
+  await fenceAfterCleanExit(cluster, 3 * minutes);
+  expect(await listAlerts(cluster, 1)).toMatchObject(alerts);
+});
+
+test('a stopped node that the starting cluster fences raises no alert', async () => {
+  const cluster = await start();
+  await cluster.shutDown(3, 2, 1);
+  await cluster.boot(1, 2);
+  await cluster.advance(20 * seconds);
+  cluster.recordFencing(3, 2);
+  await cluster.poll();
+  const { events } = await cluster.readState(1);
+  expect(events.filter(({ evidence }) => evidence?.fencedBy)).toHaveLength(1);
+  for (const id of [1, 2]) expect(await listAlerts(cluster, id)).toEqual([]);
+  await cluster.boot(3);
+  for (const id of ALL) expect(await listAlerts(cluster, id)).toEqual([]);
+});
+
+test.each([
+  [
+    'pacemaker-controld.7',
+    /node3 was fenced by node2 \(the reason is not recorded\)$/,
+    /will be fenced.*console$/,
+  ],
+  [
+    'stonith_admin.7',
+    /node3 was fenced by node2 on a request from node1 /,
+    /^stonith_admin --history node3 --verbose {3}#/,
+  ],
+])(
+  'a slow fencing for %s has only the reason that Pacemaker records',
+  async (client, cause, command) => {
+    const cluster = await start();
+    await cluster.crash(3);
+    await cluster.advance(8 * seconds);
+    cluster.recordFencing(3, 2, client);
+    await cluster.poll();
+    expect(await listAlerts(cluster, 1)).toMatchObject([
+      { cause: expect.stringMatching(cause), command: expect.stringMatching(command) },
+    ]);
+  },
+);

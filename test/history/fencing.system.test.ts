@@ -1,0 +1,142 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'vitest';
+import type { StatusJsonV1 } from '../../exporter/http/api/status-v1.ts';
+import {
+  type ClusterStack,
+  cutPower,
+  startClusterStack,
+} from '../lab/cluster-stack.ts';
+import { Lab } from '../lab/lab.ts';
+import {
+  bootNode3AfterFencing,
+  createResource,
+  enableFencing,
+  fenceNode3,
+  getExporter,
+  pair,
+  waitForMetric,
+  waitUntilStored,
+} from './lab-fencing.ts';
+import { hasHistoryFile, readHistoryFile, readIncidentTitles } from './lab-history.ts';
+
+// Each test has node3 fenced for a reason that it knows. The agent confirms only after Corosync
+// has missed the node, as most real ones do.
+
+const CONFIRMATION_SECONDS = 10;
+const WAIT = { interval: 2_000, timeout: 150_000 };
+
+interface Scenario {
+  run(site: ClusterStack): Promise<void>;
+  /** The title of the incident, and part of the alert's cause. */
+  readonly text: string;
+  readonly command: RegExp;
+}
+
+/** Starts the resource fs on node3, and then lets its monitor fail. */
+async function failMonitor(site: ClusterStack, fencedTask: string, settings = '') {
+  const stopped =
+    '<meta_attributes id="meta"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
+  const operations = Object.entries({ start: '0', monitor: '2s' }).map(
+    ([name, interval]) =>
+      `<op id="fs-${name}" name="${name}" interval="${interval}" timeout="60s" on-fail="${name === fencedTask ? 'fence' : 'restart'}"/>`,
+  );
+  await site.run(
+    2,
+    createResource(
+      `<primitive id="fs" class="ocf" provider="pacemaker" type="Dummy">${settings}${stopped}<operations>${operations.join('')}</operations></primitive>`,
+    ),
+    'crm_resource --resource fs --ban --node node1',
+    'crm_resource --resource fs --ban --node node2',
+    'crm_resource --resource fs --meta --set-parameter target-role --parameter-value Started',
+  );
+  await waitUntilStored(site, 1, '"kind":"started","resource":"fs"');
+  await site.run(2, 'crm_resource --wait');
+  rmSync(join(site.lab.node(3).runDir, 'Dummy-fs.state'));
+}
+
+const scenarios: Record<string, Scenario> = {
+  'a failed monitor with on-fail=fence': {
+    async run(site) {
+      await failMonitor(site, 'monitor');
+      await fenceNode3(site);
+    },
+    text: 'node3 was fenced by node[12] after fs failed there',
+    command: /journalctl/,
+  },
+  'a request': {
+    async run(site) {
+      await Promise.all([
+        site.run(2, 'stonith_admin --reboot node3'),
+        fenceNode3(site),
+      ]);
+    },
+    text: 'node3 was fenced by node[12] on a request from node2',
+    command: /^stonith_admin --history node3/,
+  },
+  'a clean exit of Corosync under Pacemaker': {
+    async run(site) {
+      process.kill(site.lab.node(3).pid as number, 'SIGTERM');
+      await fenceNode3(site);
+    },
+    text: 'Corosync stopped on node3, which was fenced by node[12]',
+    command: /journalctl -u corosync/,
+  },
+  'a loss of power during an ordinary recovery': {
+    async run(site) {
+      // The stop takes this long too.
+      await failMonitor(site, 'start', pair('op_sleep', '6'));
+      await waitUntilStored(site, 1, '"kind":"failed","resource":"fs"');
+      await cutPower(site, 3);
+    },
+    text: 'node3 was fenced by node[12]',
+    command: /^stonith_admin --history node3 .*will be fenced/,
+  },
+};
+
+async function readAlert(site: ClusterStack, id: number) {
+  const { body } = await getExporter(site, id).scrape('/api/v1/status');
+  const { checks }: StatusJsonV1 = JSON.parse(body);
+  return checks.find((check) => check.id === 'CorosyncNodeVanished');
+}
+
+describe.concurrent('the alert and the history of every node explain the fencing after', () => {
+  test.for(Object.entries(scenarios))(
+    '%s',
+    async ([, { run, text, command }], { expect }) => {
+      const lab = await Lab.up({ nodes: 3 });
+      try {
+        const site = await startClusterStack(lab, { pacemaker: true });
+        writeFileSync(
+          join(lab.sharedMemory, 'fencing-seconds'),
+          `${CONFIRMATION_SECONDS}`,
+        );
+        await waitForMetric(site, 3, /^pacemaker_up 1$/m);
+        await enableFencing(site);
+        await run(site);
+        await bootNode3AfterFencing(site);
+        for (const id of [1, 2, 3]) {
+          await expect
+            .poll(
+              async () => (await readIncidentTitles(getExporter(site, id)))[0],
+              WAIT,
+            )
+            .toMatch(new RegExp(`^${text}$`));
+          await expect
+            .poll(() => readAlert(site, id), WAIT)
+            .toMatchObject({
+              // node3 first waits for the history of its peers.
+              ...(id !== 3 && { state: 'firing' }),
+              cause: expect.stringMatching(`^node3 is back.* UTC, ${text}( \\(|$)`),
+              command: expect.stringMatching(command),
+            });
+        }
+      } catch (error) {
+        console.log(hasHistoryFile(lab, 1) && readHistoryFile(lab, 1));
+        throw error;
+      } finally {
+        await lab.down();
+      }
+    },
+  );
+});
