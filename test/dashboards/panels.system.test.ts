@@ -173,7 +173,19 @@ describe.each(['grafana-data-oldest', '@grafana/data'])('with %s', (name) => {
       'Value #C': [1],
       'Value #F': [0],
     });
-    expect(await read('outage')).toEqual({ cluster: ['lab'], 'Value #C': [0] });
+    expect(await read('outage')).toEqual({
+      cluster: ['lab'],
+      'Value #A': [0],
+      'Value #C': [0],
+    });
+  });
+
+  test('without any alert, the table of clusters has a blank column to sort by', async () => {
+    const panel = find('Clusters');
+    const texts = (await listFields(panel, 'healthy'))
+      .filter(({ name }) => name === 'Value #A')
+      .map((field) => grafana.display(panel, field, field.values[0]).trim());
+    expect(texts).toEqual(['']);
   });
 
   test.each(panels.filter(({ title }) => title === 'Problems'))(

@@ -371,6 +371,9 @@ test('the overview shows the worst alert of each cluster', () => {
     [alert('CorosyncQuorumLost', 'late', 'critical', 'pending')]: 1,
     [alert('ProxmoxGuestDown', 'guests', 'warning')]: 1,
     [alert('DiskFull', 'other', 'critical')]: 1,
+    'corosync_up{cluster="lost"}': 1,
+    'corosync_up{cluster="calm"}': 1,
+    'up{job="node",cluster="other"}': 0,
   };
-  expectOverview('Clusters', 0, series, { lost: 2, late: 1, guests: 1 });
+  expectOverview('Clusters', 0, series, { lost: 2, late: 1, guests: 1, calm: 0 });
 });
