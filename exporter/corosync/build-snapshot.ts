@@ -37,7 +37,9 @@ export function buildSnapshot(
       ? tracked.membership.hasRecentLongSync
       : undefined,
     downSeconds: tracked.liveness.downSeconds,
-    outage: tracked.liveness.outage ?? refusal,
+    outage: tracked.liveness.isNotReady
+      ? 'notReady'
+      : (tracked.liveness.outage ?? refusal),
     libraryFailure: session.lastingFailures.description,
     ...session.state,
     localId: tracked.localId,

@@ -76,6 +76,7 @@ export class CorosyncProbe {
       liveness.recordProbe(classifyTimeout(liveness.outage, unansweredMs));
       return undefined;
     }
+    liveness.recordConnectResult(session.quorum.connectErrorCode);
     liveness.recordProbe(this.#classifyOutage(response));
     session.drain();
     // An event since the request can be newer than the response. During a membership change,

@@ -14,6 +14,12 @@ export type CorosyncUnreachableReason =
   | 'isolated'
   | 'full';
 
+/**
+ * The reason in a snapshot. `notReady` is a Corosync that runs, but has refused all clients for
+ * longer than a start takes. Events and the API have frozen values, and call it `stopped`.
+ */
+export type CorosyncOutage = CorosyncUnreachableReason | 'notReady';
+
 /** What the operator is shown when the exporter cannot reach Corosync. */
 export interface CorosyncUnreachableDescription {
   readonly title: string;
@@ -27,12 +33,20 @@ export interface CorosyncUnreachableDescription {
 
 /** Title, explanation and suggested command for each reason why Corosync is unreachable. */
 export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
-  Record<CorosyncUnreachableReason, CorosyncUnreachableDescription>
+  Record<CorosyncOutage, CorosyncUnreachableDescription>
 > = {
   stopped: {
     title: 'Cannot connect to Corosync',
     explanation: 'Corosync accepts no connections, so it is probably not running',
     command: 'systemctl status corosync',
+    corosyncMayBeHealthy: false,
+  },
+  notReady: {
+    title: 'Corosync refuses clients',
+    explanation:
+      'Corosync is running, but refuses clients (CS_ERR_TRY_AGAIN). It may be unable to form its first membership',
+    // Corosync logs each refusal, and the exporter tries once a second.
+    command: "grep -v 'Denied connection' <(journalctl -u corosync -b)",
     corosyncMayBeHealthy: false,
   },
   refused: {

@@ -75,6 +75,7 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
   down: {
     problem: (value) =>
       typeof value === 'string' &&
+      value !== 'notReady' &&
       Object.hasOwn(COROSYNC_UNREACHABLE_DESCRIPTIONS, value),
   },
   quorum: { quorate: isBoolean },

@@ -27,6 +27,7 @@ test.each([
   { kind: 'toString' },
   { kind: 'quorum' },
   { kind: 'down', problem: 'constructor' },
+  { kind: 'down', problem: 'notReady' },
   { kind: 'pause', seconds: '2' },
   { kind: 'pause', seconds: 2, time: 1e300 },
   { kind: 'loss', node: 'node3' },

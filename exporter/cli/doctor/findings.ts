@@ -4,7 +4,7 @@ import { groupProblemsIntoMessages } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
 import {
   COROSYNC_UNREACHABLE_DESCRIPTIONS,
-  type CorosyncUnreachableReason,
+  type CorosyncOutage,
 } from '../../model/corosync-unreachable.ts';
 import { listCurrentProblems } from '../../status/problems.ts';
 
@@ -134,7 +134,7 @@ function findIsolation({
   ];
 }
 
-function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
+function suggestCommands(outage: CorosyncOutage): readonly string[] {
   switch (outage) {
     case 'refused':
       return suggestGrantingAccess();
@@ -147,6 +147,8 @@ function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
       return ['# In a container, use --ipc=host.'];
     case 'full':
       return ['df -h /dev/shm   # the exporter needs 19 MiB'];
+    case 'notReady':
+      return [COROSYNC_UNREACHABLE_DESCRIPTIONS.notReady.command];
     case 'stopped':
       return ['systemctl status corosync   # in a container, use --network=host'];
   }

@@ -20,7 +20,7 @@ export function serializeCorosyncStateV1(state: CorosyncState): object {
     up: state.up,
     syncing: state.syncing,
     downFor: state.downSeconds,
-    problem: state.outage,
+    problem: state.outage === 'notReady' ? 'stopped' : state.outage,
     connected: state.connected,
     services: Object.fromEntries(
       Object.entries(state.connectionStats).map(([name, stats]) => [
