@@ -195,6 +195,17 @@ test.each([
   expect(tracker.hasRecentTimeout).toBe(isRecent);
 });
 
+test('timeouts from before the first read count for a minute, which is less than the delay', () => {
+  const tracker = new TotemTimeoutTracker();
+  tracker.reset();
+  const readAfter = (seconds: number) => {
+    vi.advanceTimersByTime(1000 * seconds);
+    tracker.update(4);
+    return tracker.hasRecentTimeout;
+  };
+  expect([0, 59, 1].map(readAfter)).toEqual([true, true, false]);
+});
+
 test('counters that cannot be read do not prove that there was no timeout', () => {
   const tracker = new TotemTimeoutTracker();
   expect(tracker.hasRecentTimeout).toBeUndefined();
