@@ -45,7 +45,7 @@ export class AlertTimerStore {
   #nextSaveAt = SAVE_INTERVAL_SECONDS;
   #isWriting = false;
   #isFileEmpty = false;
-  /** The file may have a timer that would be restored, although its check has passed. */
+  /** A restart would restore a fault that has ended, or miss one that has resumed. */
   #isFileMisleading = false;
 
   constructor(stateDirectory: string) {
@@ -68,14 +68,14 @@ export class AlertTimerStore {
   }
 
   /**
-   * Writes the timers in the background, every 30 seconds. `hasOldFaultEnded` brings that forward,
-   * because the node can be rebooted right after a repair.
+   * Writes the timers in the background, every 30 seconds. `hasOldFaultChanged` brings that forward,
+   * because a restart can follow right after a fault has ended or resumed.
    */
   save(
     listActive: () => readonly ProblemWithDuration[],
-    hasOldFaultEnded = false,
+    hasOldFaultChanged = false,
   ): void {
-    this.#isFileMisleading ||= hasOldFaultEnded;
+    this.#isFileMisleading ||= hasOldFaultChanged;
     // A disk can hang, so only one write runs at a time.
     if (this.#isWriting) return;
     if (getSeconds() < this.#nextSaveAt && !this.#isFileMisleading) return;

@@ -44,16 +44,24 @@ export class AlertTracker {
     const now = performance.now() / 1000;
     for (const [key, timer] of this.#timers)
       if (hasExpired(timer, now)) this.#timers.delete(key);
-    const failing = this.#recordFailures(dropProblemsBeyondAlertLimit(problems), now);
+    const failing = this.#createFailingTimers(
+      dropProblemsBeyondAlertLimit(problems),
+      now,
+    );
+    const resumed: AlertTimer[] = [];
+    for (const [key, timer] of failing) {
+      if (this.#timers.get(key)?.phase === 'passed') resumed.push(timer);
+      this.#timers.set(key, timer);
+    }
     const { held, passed } = this.#advanceOtherTimers(failing, isUnknown, now);
-    this.#save(passed, now);
+    this.#save([...passed, ...resumed], now);
     return sortBySeverity(
       [...failing.values(), ...held].map((timer) => toAlert(timer, now)),
     );
   }
 
-  /** Starts or continues the timers of the failing checks, and returns them by their key. */
-  #recordFailures(
+  /** Returns a new or continued timer for each problem, by its key. */
+  #createFailingTimers(
     problems: readonly Problem[],
     now: number,
   ): ReadonlyMap<string, AlertTimer> {
@@ -80,7 +88,6 @@ export class AlertTracker {
         lastActiveAt: now,
       });
     }
-    for (const [key, timer] of failing) this.#timers.set(key, timer);
     return failing;
   }
 
@@ -163,8 +170,11 @@ export class AlertTracker {
     return { held, passed };
   }
 
-  /** Saves the faults that have not passed. A restart must not bring back those that have. */
-  #save(justPassed: readonly AlertTimer[], now: number): void {
+  /**
+   * Saves the faults that have not passed. A restart must not bring back those that have.
+   * `changed` are the timers whose check has just passed, or failed again.
+   */
+  #save(changed: readonly AlertTimer[], now: number): void {
     this.#store?.save(
       () =>
         [...this.#timers.values()]
@@ -173,7 +183,7 @@ export class AlertTracker {
             problem,
             activeSeconds: now - startedAt,
           })),
-      justPassed.some(({ startedAt }) => isOldEnoughToRestore(now - startedAt)),
+      changed.some(({ startedAt }) => isOldEnoughToRestore(now - startedAt)),
     );
   }
 }

@@ -288,6 +288,19 @@ describe('after a restart of the exporter', () => {
     },
   );
 
+  promise(
+    'a fault that has just resumed keeps firing',
+    ordinaryProblem,
+    async (run) => {
+      const { exporter, problem, keep } = run;
+      await keep('fail', Math.max(91, problem.forSeconds));
+      await exporter.read(problem, 'pass', 1);
+      await exporter.read(problem, 'fail', 1);
+      exporter.restart(1);
+      expect(await exporter.read(problem, 'fail', 1)).toBe('firing');
+    },
+  );
+
   promise('a fault of up to 90 s starts again', anyProblem, async (run) => {
     await run.recover();
     await run.keep('fail', Math.round(run.share * 90));
