@@ -72,9 +72,11 @@ export interface AbsenceEvidence {
   readonly failedStop?: string | undefined;
   /** The resource whose operation with `on-fail=fence` had failed there. */
   readonly failedResource?: string | undefined;
-  /** The node on which a client other than Pacemaker's controller asked for the fencing. */
+  /** The node on which a program other than Pacemaker asked for the fencing. */
   readonly requestedOn?: string | undefined;
-  /** The node that fenced it had been absent too, as when a cluster starts without a node. */
+  /** The fencing was requested through the node attribute `terminate`. */
+  readonly wasTerminateSet?: boolean | undefined;
+  /** The node that executed the fencing had been absent too, as when a cluster starts without a node. */
   readonly hasFencerRestarted?: boolean | undefined;
 }
 
@@ -110,6 +112,8 @@ const PHRASES = {
     `${nodes} ${was} fenced by ${fencedBy} after ${failedResource} failed there`,
   fencedOnRequest: ({ nodes, was, fencedBy, requestedOn }) =>
     `${nodes} ${was} fenced by ${fencedBy} on a request from ${requestedOn}`,
+  terminated: ({ nodes, was, fencedBy }) =>
+    `${nodes} ${was} fenced by ${fencedBy} on request`,
   stoppedAndFenced: ({ nodes, was, fencedBy }) =>
     `Corosync stopped on ${nodes}, which ${was} fenced by ${fencedBy}`,
   isolatedAndFenced: ({ nodes, was, fencedBy }) =>
@@ -169,6 +173,7 @@ function findReason(absence: Absence): AbsenceReason {
     if (ownRecord === 'isolated') return 'isolatedAndFenced';
     if (absence.failedStop !== undefined) return 'fencedAfterFailedStop';
     if (absence.failedResource !== undefined) return 'fencedAfterFailure';
+    if (absence.wasTerminateSet) return 'terminated';
     if (kind === 'shutDown') return 'stoppedAndFenced';
     // The times prove nothing: Corosync can miss a healthy node before the fence agent confirms.
     return absence.requestedOn === undefined ? 'fenced' : 'fencedOnRequest';
@@ -207,6 +212,8 @@ function describeObservation(
       return 'the operation has on-fail=fence';
     case 'fencedOnRequest':
       return 'a program other than Pacemaker asked for it, such as dlm_controld or stonith_admin';
+    case 'terminated':
+      return 'its node attribute terminate was set, for example by crmsh';
     case 'watchdogReset':
       return `after ${links ?? 'it lost quorum'}`;
     case 'isolated':

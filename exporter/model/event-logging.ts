@@ -49,6 +49,7 @@ const DEPARTURE_LOG_MESSAGES: Readonly<Record<AbsenceReason, string>> = {
   isolatedAndFenced: 'Node was isolated and fenced',
   fencedAfterFailure: 'Node was fenced after a resource failed',
   fencedOnRequest: 'Node was fenced on request',
+  terminated: 'Node was fenced on request',
   fenced: 'Node was fenced, and the reason is not recorded',
   watchdogReset: 'Node was probably reset by its watchdog',
   isolatedAndReset: 'Node was isolated and reset',

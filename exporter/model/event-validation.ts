@@ -68,6 +68,7 @@ const FENCING_FIELDS: FieldValidators = {
   by: isString,
   node: isString,
   requestedOn: optional(isString),
+  wasTerminateSet: optional(isBoolean),
 };
 
 const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {

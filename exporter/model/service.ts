@@ -143,8 +143,10 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
   | {
       readonly kind: 'fenced' | 'fencingFailed';
       readonly by: string;
-      /** The node on which a client other than Pacemaker's controller asked for the fencing. */
+      /** The node on which a program other than Pacemaker asked for the fencing. */
       readonly requestedOn?: string | undefined;
+      /** The fencing was requested through the node attribute `terminate`. */
+      readonly wasTerminateSet?: boolean | undefined;
     }
   /** Any other event, with its own text. `importance` has the scale of `describeEvent()`. */
   | {

@@ -84,7 +84,7 @@ class Machine {
   get departures() {
     return this.history.timeline
       .map((event) => describeEvent(event)[0])
-      .filter((title) => /left|crashed|stopped|isolated/.test(title))
+      .filter((title) => /left|crashed|stopped|isolated|was fenced/.test(title))
       .reverse();
   }
 

@@ -31,6 +31,12 @@ test.each<[string, ClusterEvent[], string]>([
     '',
   ],
   ['a failure an hour earlier', [fenced, failed(-3600, true)], ''],
+  ['the attribute terminate', [{ ...fenced, wasTerminateSet: true }], ' on request'],
+  [
+    'a request long after the loss',
+    [{ ...fenced, ...at(900), requestedOn: 'node2' }],
+    '',
+  ],
   ['a request', [{ ...fenced, requestedOn: 'node2' }], ' on a request from node2'],
 ])(
   'a fencing after %s has only the reason that the events show',
@@ -72,3 +78,25 @@ test.each(['before', 'after'])(
     ]);
   },
 );
+
+test('the executor of a fencing is recognized by its name in Pacemaker', () => {
+  const stop = (id: number, until?: number): ClusterEvent => ({
+    kind: 'membership',
+    time: LEFT_AT,
+    joined: [],
+    left: [{ id, name: `ring${id}` }],
+    until,
+  });
+  const nodes = [1, 2, 3].map((id) => ({
+    id,
+    names: [`ring${id}`, `node${id}`],
+    since: 0,
+  }));
+  const findEvidence = (restartedId: number) =>
+    addEvidenceToDepartures(
+      [fenced, stop(3), stop(restartedId, LEFT_AT + 5_000)],
+      nodes,
+    )[1]?.evidence;
+  expect(findEvidence(1)).toEqual({ fencedBy: 'node1', hasFencerRestarted: true });
+  expect(findEvidence(2)).toEqual({ fencedBy: 'node1' });
+});

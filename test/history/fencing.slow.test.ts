@@ -72,19 +72,22 @@ test.each([
   expect(await listAlerts(cluster, 1)).toMatchObject(alerts);
 });
 
-test('a stopped node that the starting cluster fences raises no alert', async () => {
-  const cluster = await start();
-  await cluster.shutDown(3, 2, 1);
-  await cluster.boot(1, 2);
-  await cluster.advance(20 * seconds);
-  cluster.recordFencing(3, 2);
-  await cluster.poll();
-  const { events } = await cluster.readState(1);
-  expect(events.filter(({ evidence }) => evidence?.fencedBy)).toHaveLength(1);
-  for (const id of [1, 2]) expect(await listAlerts(cluster, id)).toEqual([]);
-  await cluster.boot(3);
-  for (const id of ALL) expect(await listAlerts(cluster, id)).toEqual([]);
-});
+test.each(['node2', 'a human'])(
+  'a stopped node that %s fences in a starting cluster raises no alert',
+  async (delegate) => {
+    const cluster = await start();
+    await cluster.shutDown(3, 2, 1);
+    await cluster.boot(1, 2);
+    await cluster.advance(20 * seconds);
+    cluster.recordFencing(3, 2, { delegate });
+    await cluster.poll();
+    const { events } = await cluster.readState(1);
+    expect(events.filter(({ evidence }) => evidence?.fencedBy)).toHaveLength(1);
+    for (const id of [1, 2]) expect(await listAlerts(cluster, id)).toEqual([]);
+    await cluster.boot(3);
+    for (const id of ALL) expect(await listAlerts(cluster, id)).toEqual([]);
+  },
+);
 
 test.each([
   [
@@ -103,7 +106,7 @@ test.each([
     const cluster = await start();
     await cluster.crash(3);
     await cluster.advance(8 * seconds);
-    cluster.recordFencing(3, 2, client);
+    cluster.recordFencing(3, 2, { client });
     await cluster.poll();
     expect(await listAlerts(cluster, 1)).toMatchObject([
       { cause: expect.stringMatching(cause), command: expect.stringMatching(command) },

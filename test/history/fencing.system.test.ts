@@ -74,6 +74,17 @@ const scenarios: Record<string, Scenario> = {
     text: 'node3 was fenced by node[12] on a request from node2',
     command: /^stonith_admin --history node3/,
   },
+  'the attribute terminate, which crm node fence sets': {
+    async run(site) {
+      await site.run(
+        2,
+        'crm_attribute --type status --node node3 --name terminate --update true',
+      );
+      await fenceNode3(site);
+    },
+    text: 'node3 was fenced by node[12] on request',
+    command: /will be fenced/,
+  },
   'a clean exit of Corosync under Pacemaker': {
     async run(site) {
       process.kill(site.lab.node(3).pid as number, 'SIGTERM');

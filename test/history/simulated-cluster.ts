@@ -409,9 +409,13 @@ export class SimulatedCluster {
   }
 
   /** Lets Pacemaker report a successful fencing, after which it forgets the failures. */
-  recordFencing(id: number, executorId: number, client = 'pacemaker-controld.7'): void {
+  recordFencing(
+    id: number,
+    executorId: number,
+    { client = 'pacemaker-controld.7', delegate = `node${executorId}` } = {},
+  ): void {
     this.#failures = '';
-    this.#fencings += `<fence_event action="reboot" status="success" target="node${id}" delegate="node${executorId}" client="${client}" origin="node1" completed="${this.#formatClock(executorId)}"/>`;
+    this.#fencings += `<fence_event action="reboot" status="success" target="node${id}" delegate="${delegate}" client="${client}" origin="node1" completed="${this.#formatClock(executorId)}"/>`;
   }
 
   #formatClock(id: number): string {

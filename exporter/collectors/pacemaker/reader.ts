@@ -28,6 +28,7 @@ import { addEventsMissingFromCrmMon } from './retained-events.ts';
 import { listEventsWithServiceNames } from './services.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
 import { StatusChangeDetector } from './status-changes.ts';
+import { TerminationTracker } from './termination-tracker.ts';
 
 /**
  * The age at which a status is stale. The helper checks Pacemaker's daemons every ten
@@ -65,6 +66,7 @@ export class PacemakerStatusReader
   /** When the status was first found missing, on the monotonic clock. Undefined while it exists. */
   #statusMissingSince: number | undefined = Number.NEGATIVE_INFINITY;
   readonly #controllers = new ControllerTracker();
+  readonly #terminations = new TerminationTracker();
   readonly #changes = new StatusChangeDetector();
 
   /**
@@ -190,16 +192,12 @@ export class PacemakerStatusReader
     configuration: string | undefined,
     reasons: string | undefined,
   ): PacemakerState | undefined {
-    const parsed = parsePacemakerStatus(
-      status,
-      this.#parseConfiguration(configuration ?? ''),
-      this.#attributePattern,
-      reasons,
-    );
+    const cib = this.#parseConfiguration(configuration ?? '');
+    const parsed = parsePacemakerStatus(status, cib, this.#attributePattern, reasons);
     const state =
       parsed &&
       addEventsMissingFromCrmMon(
-        parsed,
+        this.#terminations.update(parsed, cib.terminatingNodeIds),
         this.#previousState,
         this.#controllers.listUninterruptedNodes(parsed),
       );

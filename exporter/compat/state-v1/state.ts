@@ -43,7 +43,8 @@ const listEventsV1 = (events: readonly ClusterEvent[]): readonly object[] =>
   events
     .filter(({ kind }) => !KINDS_AFTER_V1.has(kind))
     .map((event) => {
-      if (event.kind === 'fenced') return { ...event, requestedOn: undefined };
+      if (event.kind === 'fenced')
+        return { ...event, requestedOn: undefined, wasTerminateSet: undefined };
       if (!('resource' in event)) return event;
       return {
         ...event,

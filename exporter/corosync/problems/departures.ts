@@ -142,12 +142,11 @@ export function suggestCommandForAbsence(
   if (reason === 'lostContact')
     return 'journalctl -u corosync --since=-1h   # compare it with the other side';
   const showFencing = sh`stonith_admin --history ${node.name} --verbose`;
+  const hint = isBack ? '' : `. If ${node.name} stays away, look at its console`;
   if (reason === 'fencedOnRequest')
-    return `${showFencing}   # shows the program that asked`;
-  if (reason === 'fenced') {
-    const hint = isBack ? '' : `. If ${node.name} stays away, look at its console`;
+    return `${showFencing}   # shows the program that asked${hint}`;
+  if (reason === 'fenced' || reason === 'terminated')
     return `${showFencing}; ${SHOW_FENCING_DECISIONS}   # repeat the second command on each node${hint}`;
-  }
   if (!isBack && node.id !== localId)
     return `${sh`ping -c 3 ${node.name}`}   # if it does not answer, look at its console`;
   if (kind !== 'crashed') return runOnNode('journalctl -u corosync --since=-1h');

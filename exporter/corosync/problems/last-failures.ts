@@ -66,8 +66,8 @@ function isFencedAfterCleanExit(event: ClusterEvent): boolean {
   if (event.kind !== 'membership' || event.evidence?.fencedBy === undefined)
     return false;
   const { evidence, resources = [] } = event;
-  if (evidence.failedStop ?? evidence.failedResource ?? evidence.requestedOn)
-    return true;
+  const { failedStop, failedResource, requestedOn, wasTerminateSet } = evidence;
+  if (failedStop ?? failedResource ?? requestedOn ?? wasTerminateSet) return true;
   // After a shutdown of Pacemaker there, only a restart of Pacemaker elsewhere fences the node.
   const hadPacemakerStopped = evidence.wasShutdownRequested && resources.length === 0;
   return !evidence.hasFencerRestarted && !hadPacemakerStopped;

@@ -35,6 +35,12 @@ const NOTICE_DELAY_MS = 10_000;
 
 type Fencing = Extract<ClusterEvent, { readonly by: string }>;
 
+/** All nodes, and all their departures. */
+interface WholeCluster {
+  readonly nodes: readonly KnownNode[];
+  readonly departures: readonly NodeDepartureEvent[];
+}
+
 /** The events about one node, and those about the whole cluster. Each list is newest first. */
 interface NodeEvents {
   readonly departures: readonly NodeDepartureEvent[];
@@ -88,7 +94,7 @@ export function addEvidenceToDepartures(
     const events = eventsByNodeKey.get(getNodeKey(departure));
     return addTo(
       departure,
-      events ? collectEvidence(departure, events, departures) : {},
+      events ? collectEvidence(departure, events, { departures, nodes }) : {},
     );
   });
   const shutdowns = explained.filter(
@@ -148,7 +154,7 @@ const isStoppedAt = (departure: NodeDepartureEvent, moment: number): boolean =>
 function collectEvidence(
   departure: NodeDepartureEvent,
   events: NodeEvents,
-  allDepartures: readonly NodeDepartureEvent[],
+  cluster: WholeCluster,
 ): AbsenceEvidence {
   const { time, until = Infinity } = departure;
   // What happened before the node last joined belongs to an earlier absence.
@@ -161,7 +167,7 @@ function collectEvidence(
     event.time > (previous?.time ?? -Infinity);
   const listRecent = (windowMs: number) =>
     earlier.filter((event) => event.time > Math.max(time - windowMs, joinedAt));
-  const fencing = findFencing(departure, events, allDepartures);
+  const fencing = findFencing(departure, events, cluster);
   const sinceLastAbsence = listRecent(SHUTDOWN_WINDOW_MS).filter(isSincePrevious);
   const wasShutdownRequested =
     departure.kind === 'membership' && sinceLastAbsence.some(isShutdownRequest);
@@ -171,14 +177,18 @@ function collectEvidence(
     failedStop: fencing && findUnrecoveredResource(sinceLastAbsence, isFailedStop),
     failedResource:
       fencing && findUnrecoveredResource(sinceLastAbsence, hasOnFailFence),
-    requestedOn: fencing?.requestedOn,
+    // A request for a node that has long been away does not explain why it left.
+    requestedOn:
+      fencing && fencing.time - time < FENCING_WINDOW_MS
+        ? fencing.requestedOn
+        : undefined,
+    wasTerminateSet: fencing?.wasTerminateSet,
     failedLinks:
       departure.evidence?.ownRecord === 'isolated'
         ? listFailedLinks(listRecent(RECENT_MS))
         : undefined,
     wasShutdownRequested,
-    hasFencerRestarted:
-      fencing && hasExecutorRestarted(fencing, departure, allDepartures),
+    hasFencerRestarted: fencing && hasExecutorRestarted(fencing, departure, cluster),
     // A mode that was set until the next reboot ends without an event.
     mode: (['maintenance', 'standby'] as const).find(
       (mode) =>
@@ -199,7 +209,7 @@ function collectEvidence(
 function findFencing(
   departure: NodeDepartureEvent,
   { departures, others }: NodeEvents,
-  allDepartures: readonly NodeDepartureEvent[],
+  cluster: WholeCluster,
 ): Fencing | undefined {
   return others
     .flatMap((event) => (event.kind === 'fenced' ? [event] : []))
@@ -218,7 +228,7 @@ function findFencing(
       return (
         time > departure.time &&
         needsFencing &&
-        !hasExecutorRestarted(fencing, departure, allDepartures)
+        !hasExecutorRestarted(fencing, departure, cluster)
       );
     })
     .at(-1);
@@ -228,18 +238,33 @@ function findFencing(
  * Whether the node that executed a fencing was absent too, between the departure and the fencing.
  * A cluster that starts fences the nodes which it has not seen, however they had left.
  */
-const hasExecutorRestarted = (
+function hasExecutorRestarted(
   { by, time }: Fencing,
   departure: NodeDepartureEvent,
-  allDepartures: readonly NodeDepartureEvent[],
-): boolean =>
-  allDepartures.some(
-    (each) =>
-      each !== departure &&
-      getDepartedNode(each).name === by &&
-      each.time < time &&
-      (each.until ?? Infinity) > departure.time,
+  { departures, nodes }: WholeCluster,
+): boolean {
+  const absent = departures
+    .filter(
+      (each) =>
+        each !== departure &&
+        each.time < time &&
+        (each.until ?? Infinity) > departure.time,
+    )
+    .map(getDepartedNode);
+  if (absent.some(({ name }) => name === by)) return true;
+  const present = nodes.filter(
+    ({ since, until = Infinity }) => since <= time && time < until,
   );
+  // Pacemaker can have other names than Corosync, and a manual confirmation names no node.
+  const executor = present.find(({ names }) => names.includes(by));
+  const candidates = executor
+    ? [executor]
+    : present.filter(({ id }) => id !== getDepartedNode(departure).id);
+  return (
+    candidates.length > 0 &&
+    candidates.every(({ id }) => absent.some((node) => node.id === id))
+  );
+}
 
 const hasOnFailFence = (event: ClusterEvent): boolean =>
   event.kind === 'failed' && event.causesFencing === true;

@@ -221,14 +221,19 @@ export class ObservedEventRecorder {
   }
 }
 
+type FencingReason =
+  | { readonly causesFencing: true }
+  | { readonly wasTerminateSet: true }
+  | { readonly requestedOn: string };
+
 /** Returns the keys of an event that say why a node was fenced, if it has any. */
-function getFencingReason(
-  event: ClusterEvent,
-): { readonly requestedOn: string } | { readonly causesFencing: true } | undefined {
+function getFencingReason(event: ClusterEvent): FencingReason | undefined {
   if (event.kind === 'failed' && event.causesFencing) return { causesFencing: true };
-  return event.kind === 'fenced' && event.requestedOn !== undefined
-    ? { requestedOn: event.requestedOn }
-    : undefined;
+  if (event.kind !== 'fenced') return undefined;
+  if (event.wasTerminateSet) return { wasTerminateSet: true };
+  return event.requestedOn === undefined
+    ? undefined
+    : { requestedOn: event.requestedOn };
 }
 
 /** Whether one version of an event comes from a closer witness than another. */

@@ -130,6 +130,7 @@ test.each([
 test.each([
   ['the controller', ['pacemaker-controld.71 node1 node2 7'], [undefined]],
   ['the controller of Pacemaker 1', ['crmd.71 node1 node2 7'], [undefined]],
+  ['a DC that has itself fenced', ['pacemaker-fenced.71 node1 node2 7'], [undefined]],
   ['stonith_admin', ['stonith_admin.71 node1 node2 7'], ['node1']],
   ['dlm_controld', ['stonith-api.71 node2 node1 7'], ['node2']],
   ['a manual confirmation', ['stonith_admin.71 node1 a_human 7'], [undefined]],

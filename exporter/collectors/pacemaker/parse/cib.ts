@@ -11,6 +11,7 @@ import {
   readOperations,
   resolveOnFail,
 } from './on-fail.ts';
+import { isCibTrue } from './values.ts';
 import {
   findChild,
   getElementId,
@@ -47,6 +48,8 @@ export class Cib {
   /** The attributes of each level in the fencing topology. */
   readonly fencingLevels: readonly XmlElement['attributes'][];
   readonly constraints: readonly XmlElement[];
+  /** The Corosync IDs of the nodes whose transient attribute `terminate` asks for their fencing. */
+  readonly terminatingNodeIds: readonly number[];
   /** The member IDs of each group, in start order. */
   readonly groups: string[][] = [];
   /** Primitives, groups, clones, bundles and templates by ID. */
@@ -59,7 +62,9 @@ export class Cib {
   readonly #defaultOnFail: string | undefined;
 
   constructor(xml: string) {
-    const root = parseXml(xml).find(({ tagName }) => tagName === 'configuration');
+    const elements = parseXml(xml);
+    this.terminatingNodeIds = elements.flatMap(readTerminatingNodeId);
+    const root = elements.find(({ tagName }) => tagName === 'configuration');
     const readSection = (name: string) => listChildren(findChild(root, name));
     this.options = mergeAttributeSets(readSection('crm_config'));
     // The helper removes the enclosing rsc_defaults element.
@@ -166,4 +171,10 @@ export class Cib {
     if (members) members.push(id);
     else this.#members.set(owner, [id]);
   }
+}
+
+/** The helper appends this attribute to the configuration. Only its ID tells the node. */
+function readTerminatingNodeId({ attributes: { id, value } }: XmlElement): number[] {
+  const nodeId = /^status-(\d+)-terminate$/.exec(`${id}`)?.[1];
+  return nodeId && (isCibTrue(value) || Number(value) > 0) ? [Number(nodeId)] : [];
 }

@@ -6,8 +6,12 @@ import { findChild, listChildren, type XmlElement } from './xml.ts';
 /** The delegate that Pacemaker records for `stonith_admin --confirm`, which uses no device. */
 export const MANUAL_CONFIRMATION = 'a human';
 
-/** The name and PID of Pacemaker's controller as a client of the fencer. Before 2.0, it was crmd. */
-const CONTROLLER_CLIENT = /^(pacemaker-controld|crmd)\b/;
+/**
+ * Pacemaker's controller and fencer as clients, also by their names before 2.0. The fencer is the
+ * client if it forwards the request of a node for its own fencing, whoever asked. The DC's
+ * controller does that too.
+ */
+const PACEMAKER_CLIENT = /^(pacemaker-(controld|fenced)|crmd|stonith-ng)\b/;
 /** Requests that the fencer has merged end together, but their times are truncated to seconds. */
 const MERGED_WITHIN_MS = 1_000;
 
@@ -57,13 +61,13 @@ function findFirstRequest(
   );
 }
 
-/** Returns the node on which a client other than the controller has asked for a fencing. */
+/** Returns the node on which a program other than Pacemaker has asked for a fencing. */
 function findRequestingNode({
   client,
   origin,
   delegate,
 }: FenceEntry): string | undefined {
   const isRequest =
-    client && !CONTROLLER_CLIENT.test(client) && delegate !== MANUAL_CONFIRMATION;
+    client && !PACEMAKER_CLIENT.test(client) && delegate !== MANUAL_CONFIRMATION;
   return (isRequest && origin) || undefined;
 }
