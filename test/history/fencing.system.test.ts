@@ -107,8 +107,8 @@ const scenarios: Record<string, Scenario> = {
 
 async function readAlert(site: ClusterStack, id: number) {
   const { body } = await getExporter(site, id).scrape('/api/v1/status');
-  const { checks }: StatusJsonV1 = JSON.parse(body);
-  return checks.find((check) => check.id === 'CorosyncNodeVanished');
+  const { pastChecks }: StatusJsonV1 = JSON.parse(body);
+  return pastChecks.find((check) => check.id === 'CorosyncNodeVanished');
 }
 
 describe.concurrent('the alert and the history of every node explain the fencing after', () => {
@@ -137,7 +137,7 @@ describe.concurrent('the alert and the history of every node explain the fencing
             .poll(() => readAlert(site, id), WAIT)
             .toMatchObject({
               // node3 first waits for the history of its peers.
-              ...(id !== 3 && { state: 'firing' }),
+              ...(id !== 3 && { alert: 'firing' }),
               cause: expect.stringMatching(`^node3 is back.* UTC, ${text}( \\(|$)`),
               command: expect.stringMatching(command),
             });
