@@ -226,12 +226,36 @@ test('a synchronization of over five seconds is recent for three minutes', () =>
   expect(tracker.hasRecentLongSync).toBeUndefined();
   expect(synchronize(1n, 0)).toBe(false);
   expect(synchronize(2n, 5)).toBe(false);
+  vi.advanceTimersByTime(10_000);
   expect(synchronize(3n, 6)).toBe(true);
   vi.advanceTimersByTime(170_000);
   expect(synchronize(4n, 1)).toBe(true);
   vi.advanceTimersByTime(10_000);
   expect(synchronize(5n, 1)).toBe(false);
+  expect(synchronize(6n, 600)).toBe(true);
+  vi.advanceTimersByTime(180_000);
+  expect(synchronize(7n, 1)).toBe(false);
 });
+
+test.each([
+  [4, 1, true],
+  [4, 3, true],
+  [4, 4, false],
+  [2, 18, false],
+])(
+  'synchronizations of %d s with pauses of %d s count as a long one: %s',
+  (seconds, pauseSeconds, isLong) => {
+    const tracker = new MembershipTracker({ enter() {} }, () => {});
+    for (let seq = 1n; seq <= 4n; seq++) {
+      const ring = { ringId: { nodeid: 1, seq }, members: [1, 2] };
+      tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
+      vi.advanceTimersByTime(1000 * seconds);
+      tracker.handle({ kind: 'quorum', ...ring, quorate: true });
+      vi.advanceTimersByTime(1000 * pauseSeconds);
+    }
+    expect(tracker.hasRecentLongSync).toBe(isLong);
+  },
+);
 
 test('an alert that has fired resumes after a short recovery', () => {
   expect(fires(`${'w'.repeat(20)}..........w`)).toBe(true);
