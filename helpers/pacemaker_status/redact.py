@@ -13,7 +13,7 @@ ALLOWED_ELEMENTS = (
 ALLOWED_NAMES = re.compile(
     '(promoted|master)-max|interleave|pcmk_(host|delay)_(list|map|check|base|max)|drbd_resource'
     '|hana_.*|node-health-.*|.*-watchdog-timeout|priority-fencing-delay|placement-strategy|is-managed|maintenance'
-    '|(stonith|fencing)-timeout|pcmk_(reboot|off)_timeout|on-fail|terminate'
+    '|(stonith|fencing)-timeout|pcmk_(reboot|off)_timeout|on-fail'
 )
 # Fence agents have no common parameter for their target. These are published if their value is the name of a node.
 TARGET_PARAMETERS = re.compile('(?i)port|plug|uuid|tag|ip|ipaddr|(.*_)?(node|host|server)_?(s|name|list)?')
@@ -47,6 +47,8 @@ def redact_configuration(configuration: bytes) -> bytes:
         name, value = element.get('name', ''), element.get('value')
         if element in numeric_pairs or (name, value) in level_targets or ALLOWED_NAMES.fullmatch(name):
             return True
+        if name == 'terminate':
+            return re.fullmatch('status-[0-9]+-terminate', element.get('id', '')) is not None
         return value in node_names and TARGET_PARAMETERS.fullmatch(name) is not None
 
     def redact(element: Element) -> List[Element]:

@@ -126,7 +126,7 @@ test('redacts passwords in every part of the configuration', async () => {
 <resources><primitive id="ipmi" class="stonith" type="fence_ipmilan" description="SECRET">
 ${parameters(secret('passwd'), secret('community', 'node1'), secret('hostname', 'node1'), secret('pcmk_host_list', 'node1'))}
 <operations><op id="o" name="monitor" description="SECRET">${parameters(secret('ip'))}</op></operations></primitive>
-<group id="web">${parameters(secret('password'))}<meta_attributes id="m">${secret('target-role', 'Stopped')}${secret('pin')}
+<group id="web">${parameters(secret('password'), secret('terminate'))}<meta_attributes id="m">${secret('target-role', 'Stopped')}${secret('pin')}
 </meta_attributes><primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"/></group>
 <bundle id="box"><podman image="box" options="--env=PASSWORD=SECRET" run-command="SECRET"/>
 <storage><storage-mapping id="s" source-dir="/" target-dir="/" options="SECRET"/></storage></bundle></resources>
