@@ -161,11 +161,28 @@ export class HistoryRecorder {
     if (!snapshot.syncing)
       guard.run('derived events', () => history.reportDerivedEvents());
     const { events } = this;
-    const membershipStats = snapshot.membershipStats.map(({ node, joins, leaves }) => ({
+    const membershipStats = this.addFailureStats(snapshot, events);
+    guard.run('heartbeat', () => {
+      // Rings wait for the nodelist, unless it cannot be read.
+      if (snapshot.outage && snapshot.localId !== undefined)
+        history.setLocalNodeId(snapshot.localId);
+      if (snapshot.up) history.recordHeartbeat();
+    });
+    return { membershipStats, historyStartedAt: history.since, events };
+  }
+
+  /** Returns the joins and leaves of each node, with its failures according to `events`. */
+  addFailureStats(
+    snapshot: LocalCorosyncSnapshot,
+    events: readonly ClusterEvent[],
+  ): CorosyncState['membershipStats'] {
+    return snapshot.membershipStats.map(({ node, joins, leaves }) => ({
       node,
       joins,
       leaves,
-      ...guard.run('failures', () => history.getFailureStats(node.id, events)),
+      ...this.#guard.run('failures', () =>
+        this.#history.getFailureStats(node.id, events),
+      ),
       // Outside the CPG group, a clean shutdown of another node can look like a failure.
       ...(!this.#joinsGroups && { failures: undefined }),
       ...(!this.#joinsGroups &&
@@ -174,13 +191,6 @@ export class HistoryRecorder {
           failureAgeSeconds: undefined,
         }),
     }));
-    guard.run('heartbeat', () => {
-      // Rings wait for the nodelist, unless it cannot be read.
-      if (snapshot.outage && snapshot.localId !== undefined)
-        history.setLocalNodeId(snapshot.localId);
-      if (snapshot.up) history.recordHeartbeat();
-    });
-    return { membershipStats, historyStartedAt: history.since, events };
   }
 
   /** Records the operator's changes to Corosync, and what the collectors have observed. */
