@@ -13,6 +13,7 @@ import type { ResourceManagerEvent } from '../../model/service.ts';
 import { bootId } from '../clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
 import { PeerClockOffsetEstimator } from '../exchanging/peer-clocks.ts';
+import { getFencingReason } from '../fencing-reason.ts';
 import { getRingId } from '../membership-record.ts';
 import type { HistoryStore } from '../storing/store.ts';
 
@@ -219,21 +220,6 @@ export class ObservedEventRecorder {
     if (stored.durationMs === undefined && durationMs !== undefined)
       this.#store.putEvent({ ...stored, durationMs, summary });
   }
-}
-
-type FencingReason =
-  | { readonly causesFencing: true }
-  | { readonly wasTerminateSet: true }
-  | { readonly requestedOn: string };
-
-/** Returns the keys of an event that say why a node was fenced, if it has any. */
-function getFencingReason(event: ClusterEvent): FencingReason | undefined {
-  if (event.kind === 'failed' && event.causesFencing) return { causesFencing: true };
-  if (event.kind !== 'fenced') return undefined;
-  if (event.wasTerminateSet) return { wasTerminateSet: true };
-  return event.requestedOn === undefined
-    ? undefined
-    : { requestedOn: event.requestedOn };
 }
 
 /** Whether one version of an event comes from a closer witness than another. */
