@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { addEvidenceToDepartures } from '../../exporter/history/explaining/absence-evidence.ts';
+import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
@@ -36,6 +37,27 @@ test.each<[string, ClusterEvent[], string]>([
     'a request long after the loss',
     [{ ...fenced, ...at(900), requestedOn: 'node2' }],
     '',
+  ],
+  [
+    'terminate long after the loss',
+    [{ ...fenced, ...at(900), wasTerminateSet: true }],
+    '',
+  ],
+  [
+    'a request that repeats a failed fencing of the lost node',
+    [
+      { ...fenced, ...at(90), requestedOn: 'node2' },
+      { ...fenced, ...at(20), kind: 'fencingFailed' },
+    ],
+    '',
+  ],
+  [
+    'a request that had first failed while the node was a member',
+    [
+      { ...fenced, requestedOn: 'node2' },
+      { ...fenced, ...at(-30), kind: 'fencingFailed' },
+    ],
+    ' on a request from node2',
   ],
   ['a request', [{ ...fenced, requestedOn: 'node2' }], ' on a request from node2'],
 ])(
@@ -99,4 +121,19 @@ test('the executor of a fencing is recognized by its name in Pacemaker', () => {
     )[1]?.evidence;
   expect(findEvidence(1)).toEqual({ fencedBy: 'node1', hasFencerRestarted: true });
   expect(findEvidence(2)).toEqual({ fencedBy: 'node1' });
+});
+
+test('the reason is kept if a node that does not know it dates the fencing a second earlier', () => {
+  const derived = {
+    departures: [],
+    joins: [],
+    quorumChanges: [],
+    rings: [],
+    clockOffsets: new Map(),
+    ringStartsById: new Map(),
+  };
+  const stored = [fenced, { ...fenced, ...at(9), wasTerminateSet: true }];
+  expect(buildTimeline(derived, stored, undefined)).toEqual([
+    { ...fenced, wasTerminateSet: true },
+  ]);
 });

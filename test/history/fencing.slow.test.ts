@@ -113,3 +113,29 @@ test.each([
     ]);
   },
 );
+
+test('a cluster that starts without the node that stopped last raises no alert by fencing it', async () => {
+  const cluster = await start();
+  await cluster.run(
+    'stopCorosync 1, stopCorosync 2, stopCorosync 3, 60 min, restartCorosync 1, restartCorosync 2, 20 s, crash 3, recordFencing 3 2, poll',
+  );
+  const { events } = await cluster.readState(1);
+  expect(events.filter(({ evidence }) => evidence?.fencedBy)).toHaveLength(1);
+  for (const id of [1, 2]) expect(await listAlerts(cluster, id)).toEqual([]);
+});
+
+test("the alert names the fencing in every read, also while a peer's records redate the failure", async () => {
+  const cluster = await start();
+  // This is too little to be corrected, so node2 dates the ring earlier than node1.
+  cluster.machine(2).clockErrorMs = -300;
+  await cluster.run('crash 3, recordFencing 3 2, poll');
+  const reads = vi.spyOn(cluster.machine(1).monitor, 'read');
+  await cluster.run('1 min, boot 3, settle');
+  const states = reads.mock.settledResults.map(({ value }) => value);
+  const times = states.map(({ membershipStats }) => membershipStats[2]?.lastFailureAt);
+  expect(new Set(times).size).toBeGreaterThan(1);
+  for (const { problems } of states)
+    expect(
+      problems.find(({ check }) => check.id === 'CorosyncNodeVanished')?.cause,
+    ).toContain('fenced by node2');
+});

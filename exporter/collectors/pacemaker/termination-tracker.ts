@@ -18,6 +18,8 @@ interface Termination {
  */
 export class TerminationTracker {
   readonly #byNodeName = new Map<string, Termination>();
+  /** The nodes that had failed by the last status. They are fenced with or without a request. */
+  #lostNames: readonly string[] = [];
 
   /** Takes the next status, and returns it with those fencings marked as requested. */
   update(state: PacemakerState, terminatingNodeIds: readonly number[]): PacemakerState {
@@ -30,7 +32,8 @@ export class TerminationTracker {
       } else if (known && !unclean) {
         this.#byNodeName.set(name, { ...known, endedAt: now });
       }
-      if (isSet && unclean && !this.#byNodeName.has(name)) {
+      const isReason = isSet && unclean && !this.#lostNames.includes(name);
+      if (isReason && !this.#byNodeName.has(name)) {
         const earlier = state.events.filter(
           (event) => event.kind === 'fenced' && event.node === name,
         );
@@ -39,6 +42,9 @@ export class TerminationTracker {
         });
       }
     }
+    this.#lostNames = state.nodes
+      .filter(({ unclean, online }) => unclean && !online)
+      .map(({ name }) => name);
     if (this.#byNodeName.size === 0) return state;
     return { ...state, events: state.events.map((event) => this.#mark(event)) };
   }

@@ -134,6 +134,7 @@ function isEvidenceAbout(
     case 'operator':
       return event.node === undefined || names.has(event.node);
     case 'fenced':
+    case 'fencingFailed':
     case 'failed':
     case 'started':
     case 'stopped':
@@ -168,6 +169,8 @@ function collectEvidence(
   const listRecent = (windowMs: number) =>
     earlier.filter((event) => event.time > Math.max(time - windowMs, joinedAt));
   const fencing = findFencing(departure, events, cluster);
+  const request =
+    fencing && canExplainDeparture(fencing, departure, events) ? fencing : undefined;
   const sinceLastAbsence = listRecent(SHUTDOWN_WINDOW_MS).filter(isSincePrevious);
   const wasShutdownRequested =
     departure.kind === 'membership' && sinceLastAbsence.some(isShutdownRequest);
@@ -177,12 +180,8 @@ function collectEvidence(
     failedStop: fencing && findUnrecoveredResource(sinceLastAbsence, isFailedStop),
     failedResource:
       fencing && findUnrecoveredResource(sinceLastAbsence, hasOnFailFence),
-    // A request for a node that has long been away does not explain why it left.
-    requestedOn:
-      fencing && fencing.time - time < FENCING_WINDOW_MS
-        ? fencing.requestedOn
-        : undefined,
-    wasTerminateSet: fencing?.wasTerminateSet,
+    requestedOn: request?.requestedOn,
+    wasTerminateSet: request?.wasTerminateSet,
     failedLinks:
       departure.evidence?.ownRecord === 'isolated'
         ? listFailedLinks(listRecent(RECENT_MS))
@@ -235,6 +234,21 @@ function findFencing(
 }
 
 /**
+ * Whether a request for a fencing can be why a node left. It cannot if the node had long been away,
+ * or if an earlier attempt had failed since then.
+ */
+const canExplainDeparture = (
+  fencing: Fencing,
+  departure: NodeDepartureEvent,
+  { others }: NodeEvents,
+): boolean =>
+  fencing.time - departure.time < FENCING_WINDOW_MS &&
+  !others.some(
+    ({ kind, time }) =>
+      kind === 'fencingFailed' && departure.time < time && time < fencing.time,
+  );
+
+/**
  * Whether the node that executed a fencing was absent too, between the departure and the fencing.
  * A cluster that starts fences the nodes which it has not seen, however they had left.
  */
@@ -248,7 +262,8 @@ function hasExecutorRestarted(
       (each) =>
         each !== departure &&
         each.time < time &&
-        (each.until ?? Infinity) > departure.time,
+        // A node that stopped last had no witness, and is missed just when the others return.
+        (each.until ?? Infinity) >= departure.time,
     )
     .map(getDepartedNode);
   if (absent.some(({ name }) => name === by)) return true;

@@ -16,13 +16,15 @@ test.each([
 });
 
 // Each word is a status, 20 s after the last. `t`: terminate is set. `u`: the node is unclean.
-// `f`: a fencing is added to the history.
+// `o`: it is offline. `f`: a fencing is added to the history.
 test.each([
   ['tu f', [true]],
   ['tu u u u u f', [true]],
   ['tu - f', [true]],
   ['f tu f', [false, true]],
   ['tu - - u f', [false]],
+  ['u tuo f', [true]],
+  ['uo tuo tuo f', [false]],
   ['t f', [false]],
   ['u f', [false]],
 ])(
@@ -34,7 +36,14 @@ test.each([
       vi.advanceTimersByTime(20_000);
       if (word === 'f')
         events.push({ kind: 'fenced', node: 'node3', by: 'node1', time });
-      const nodes = [{ id: 3, name: 'node3', unclean: word.includes('u') }];
+      const nodes = [
+        {
+          id: 3,
+          name: 'node3',
+          unclean: word.includes('u'),
+          online: !word.includes('o'),
+        },
+      ];
       return tracker.update({ nodes, events } as never, word.includes('t') ? [3] : []);
     });
     expect(states.at(-1)?.events.map((event) => 'wasTerminateSet' in event)).toEqual(
