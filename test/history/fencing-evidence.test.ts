@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { listLastFailures } from '../../exporter/corosync/problems/last-failures.ts';
 import { addEvidenceToDepartures } from '../../exporter/history/explaining/absence-evidence.ts';
 import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
@@ -137,3 +138,27 @@ test('the reason is kept if a node that does not know it dates the fencing a sec
     { ...fenced, wasTerminateSet: true },
   ]);
 });
+
+test.each([
+  ['just before Corosync', -1, 0],
+  ['only an hour earlier', -3600, 1],
+])(
+  'after a shutdown of Pacemaker, a listed service that stopped %s decides whether a fencing is reported',
+  (_, seconds, count) => {
+    const events: ClusterEvent[] = [
+      {
+        kind: 'membership',
+        time: LEFT_AT,
+        joined: [],
+        left: [NODE3],
+        resources: ['web'],
+        evidence: { fencedBy: 'node1', wasShutdownRequested: true },
+      },
+      { kind: 'stopped', ...at(seconds), resource: 'web' },
+    ];
+    const membershipStats = [{ node: NODE3, joins: 0, leaves: 1, failures: 0 }];
+    expect(
+      listLastFailures({ membershipStats, events, time: LEFT_AT, localId: 1 }),
+    ).toHaveLength(count);
+  },
+);

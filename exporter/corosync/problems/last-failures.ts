@@ -4,6 +4,9 @@ import type { Node } from '../../model/node.ts';
 import { listDeparturesOfNode } from '../../model/node-departures.ts';
 import type { CorosyncState, NodeJoinLeaveStats } from '../state.ts';
 
+/** A departure lists the services of Pacemaker's last status, which can be this much older. */
+const MAX_STATUS_LAG_MS = 30_000;
+
 /** The last time that a node has left without a clean shutdown, or was fenced after one. */
 export interface LastFailure {
   readonly node: Node;
@@ -18,7 +21,9 @@ type FailureState = Pick<
 
 /** Lists the last failure of each node that has had one. */
 export function listLastFailures(state: FailureState): readonly LastFailure[] {
-  const hasFencings = state.events.some(isFencedAfterCleanExit);
+  const hasFencings = state.events.some((each) =>
+    isFencedAfterCleanExit(each, state.events),
+  );
   return state.membershipStats.flatMap((stats) => {
     const loss = findLastLoss(stats, state);
     // With `metrics-only`, there is no count, because the history lacks evidence.
@@ -50,7 +55,9 @@ function findLastFencing(
   node: Node,
   { events, time, localId }: FailureState,
 ): LastFailure | undefined {
-  const departure = listDeparturesOfNode(node, events).find(isFencedAfterCleanExit);
+  const departure = listDeparturesOfNode(node, events).find((each) =>
+    isFencedAfterCleanExit(each, events),
+  );
   if (!departure) return undefined;
   // A node learns of its own fencing only when it is back.
   const detectedAt = (node.id === localId && departure.until) || departure.time;
@@ -62,13 +69,30 @@ function findLastFencing(
  * Whether a node was fenced although it counts as no loss, as when Corosync exits cleanly under a
  * running Pacemaker. A fencing by a cluster that starts without a stopped node is excepted.
  */
-function isFencedAfterCleanExit(event: ClusterEvent): boolean {
+function isFencedAfterCleanExit(
+  event: ClusterEvent,
+  events: readonly ClusterEvent[],
+): boolean {
   if (event.kind !== 'membership' || event.evidence?.fencedBy === undefined)
     return false;
-  const { evidence, resources = [] } = event;
+  const { evidence, time, resources = [] } = event;
   const { failedStop, failedResource, requestedOn, wasTerminateSet } = evidence;
   if (failedStop ?? failedResource ?? requestedOn ?? wasTerminateSet) return true;
   // After a shutdown of Pacemaker there, only a restart of Pacemaker elsewhere fences the node.
-  const hadPacemakerStopped = evidence.wasShutdownRequested && resources.length === 0;
+  const hadPacemakerStopped =
+    evidence.wasShutdownRequested &&
+    resources.every((id) => wasStoppedAround(id, time, events));
   return !evidence.hasFencerRestarted && !hadPacemakerStopped;
 }
+
+const wasStoppedAround = (
+  resource: string,
+  time: number,
+  events: readonly ClusterEvent[],
+): boolean =>
+  events.some(
+    (event) =>
+      event.kind === 'stopped' &&
+      event.resource === resource &&
+      Math.abs(event.time - time) < MAX_STATUS_LAG_MS,
+  );
