@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'vitest';
 import type { StatusJsonV1 } from '../../exporter/http/api/status-v1.ts';
@@ -15,6 +15,7 @@ import {
   fenceNode3,
   getExporter,
   pair,
+  waitFor,
   waitForMetric,
   waitUntilStored,
 } from './lab-fencing.ts';
@@ -23,7 +24,6 @@ import { hasHistoryFile, readHistoryFile, readIncidentTitles } from './lab-histo
 // Each test has node3 fenced for a reason that it knows. The agent confirms only after Corosync
 // has missed the node, as most real ones do.
 
-const CONFIRMATION_SECONDS = 10;
 const WAIT = { interval: 2_000, timeout: 150_000 };
 
 interface Scenario {
@@ -55,10 +55,19 @@ async function failMonitor(site: ClusterStack, fencedTask: string, settings = ''
   rmSync(join(site.lab.node(3).runDir, 'Dummy-fs.state'));
 }
 
+/** On a busy machine, a fencing can be over before any status has shown its reason. */
+const waitUntilUnclean = (site: ClusterStack) =>
+  waitForMetric(
+    site,
+    1,
+    /^pacemaker_node_condition\{node="node3",condition="unclean"\} 1$/m,
+  );
+
 const scenarios: Record<string, Scenario> = {
   'a failed monitor with on-fail=fence': {
     async run(site) {
       await failMonitor(site, 'monitor');
+      await waitUntilUnclean(site);
       await fenceNode3(site);
     },
     text: 'node3 was fenced by node[12] after fs failed there',
@@ -66,10 +75,8 @@ const scenarios: Record<string, Scenario> = {
   },
   'a request': {
     async run(site) {
-      await Promise.all([
-        site.run(2, 'stonith_admin --reboot node3'),
-        fenceNode3(site),
-      ]);
+      site.lab.spawn(2, 'stonith_admin', ['--reboot', 'node3'], { stdio: 'ignore' });
+      await fenceNode3(site);
     },
     text: 'node3 was fenced by node[12] on a request from node2',
     command: /^stonith_admin --history node3/,
@@ -80,6 +87,14 @@ const scenarios: Record<string, Scenario> = {
         2,
         'crm_attribute --type status --node node3 --name terminate --update true',
       );
+      const published = join(
+        site.lab.node(1).runDir,
+        'corosync-exporter/configuration.xml',
+      );
+      await waitFor('the attribute', () =>
+        readFileSync(published, 'utf8').includes('terminate'),
+      );
+      await waitUntilUnclean(site);
       await fenceNode3(site);
     },
     text: 'node3 was fenced by node[12] on request',
@@ -88,6 +103,7 @@ const scenarios: Record<string, Scenario> = {
   'a clean exit of Corosync under Pacemaker': {
     async run(site) {
       process.kill(site.lab.node(3).pid as number, 'SIGTERM');
+      await waitUntilStored(site, 3, '"stopped":true');
       await fenceNode3(site);
     },
     text: 'Corosync stopped on node3, which was fenced by node[12]',
@@ -118,13 +134,14 @@ describe.concurrent('the alert and the history of every node explain the fencing
       const lab = await Lab.up({ nodes: 3 });
       try {
         const site = await startClusterStack(lab, { pacemaker: true });
-        writeFileSync(
-          join(lab.sharedMemory, 'fencing-seconds'),
-          `${CONFIRMATION_SECONDS}`,
-        );
+        const hold = join(lab.sharedMemory, 'fencing-held');
+        writeFileSync(hold, '');
         await waitForMetric(site, 3, /^pacemaker_up 1$/m);
         await enableFencing(site);
+        await site.run(2, 'crm_attribute --name stonith-timeout --update 300s');
         await run(site);
+        await lab.waitForMembership(1, [1, 2]);
+        rmSync(hold);
         await bootNode3AfterFencing(site);
         for (const id of [1, 2, 3]) {
           await expect
