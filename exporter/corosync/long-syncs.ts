@@ -2,19 +2,22 @@ import { TOTEM_ERROR_LOOKBACK_MS } from '../model/totem.ts';
 
 /** A longer synchronization blocks the clients noticeably. A clean stop or start takes less. */
 const MAX_SHORT_SYNC_MS = 5_000;
+/** Synchronizations with shorter pauses form a series. Totem can gather for the whole pause. */
+const MAX_PAUSE_MS = 5_000;
+/** The longest series of one restart: the node's departure, a pause, and its return. */
+const MAX_SHORT_SERIES_MS = 2 * MAX_SHORT_SYNC_MS + MAX_PAUSE_MS;
 
 /**
- * Notices membership changes that take long to synchronize. Changes in quick succession count as
- * one, less the pauses between them. Times are on the monotonic clock.
+ * Notices membership changes that take long to synchronize, alone or as a series. Times are on the
+ * monotonic clock.
  */
 export class LongSyncTracker {
   #startedAt: number | undefined;
-  #endedAt = 0;
-  /** The length of the last synchronization, with what remained of the earlier ones. */
-  #blockedMs = 0;
+  #endedAt = Number.NEGATIVE_INFINITY;
+  #seriesStartedAt = 0;
   #recentUntil = Number.NEGATIVE_INFINITY;
 
-  /** Whether a long synchronization has ended within `TOTEM_ERROR_LOOKBACK_MS`. */
+  /** Whether a long synchronization or series has ended within `TOTEM_ERROR_LOOKBACK_MS`. */
   get hasRecentLongSync(): boolean {
     return performance.now() < this.#recentUntil;
   }
@@ -28,11 +31,12 @@ export class LongSyncTracker {
   end(): void {
     if (this.#startedAt === undefined) return;
     const now = performance.now();
-    const pauseMs = this.#startedAt - this.#endedAt;
-    const lengthMs = Math.max(0, this.#blockedMs - pauseMs) + now - this.#startedAt;
-    if (lengthMs > MAX_SHORT_SYNC_MS) this.#recentUntil = now + TOTEM_ERROR_LOOKBACK_MS;
-    // Without a limit, hours of trouble would count for hours afterwards.
-    this.#blockedMs = Math.min(lengthMs, MAX_SHORT_SYNC_MS);
+    if (this.#startedAt - this.#endedAt > MAX_PAUSE_MS)
+      this.#seriesStartedAt = this.#startedAt;
+    const isLong =
+      now - this.#startedAt > MAX_SHORT_SYNC_MS ||
+      now - this.#seriesStartedAt > MAX_SHORT_SERIES_MS;
+    if (isLong) this.#recentUntil = now + TOTEM_ERROR_LOOKBACK_MS;
     this.#startedAt = undefined;
     this.#endedAt = now;
   }

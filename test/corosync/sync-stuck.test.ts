@@ -238,15 +238,17 @@ test('a synchronization of over five seconds is recent for three minutes', () =>
 });
 
 test.each([
-  [4, 1, true],
-  [4, 3, true],
-  [4, 4, false],
-  [2, 18, false],
+  [4, 4, 1, true],
+  [4, 2, 4, true],
+  [9, 1, 1, true],
+  [2, 5, 5, false],
+  [20, 2, 6, false],
 ])(
-  'synchronizations of %d s with pauses of %d s count as a long one: %s',
-  (seconds, pauseSeconds, isLong) => {
+  '%d synchronizations of %d s with pauses of %d s count as a long one: %s',
+  (count, seconds, pauseSeconds, isLong) => {
     const tracker = new MembershipTracker({ enter() {} }, () => {});
-    for (let seq = 1n; seq <= 4n; seq++) {
+    // The exporter does not see the first ring's synchronization.
+    for (let seq = 0n; seq <= count; seq++) {
       const ring = { ringId: { nodeid: 1, seq }, members: [1, 2] };
       tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
       vi.advanceTimersByTime(1000 * seconds);
