@@ -124,7 +124,10 @@ test('the executor of a fencing is recognized by its name in Pacemaker', () => {
   expect(findEvidence(2)).toEqual({ fencedBy: 'node1' });
 });
 
-test('the reason is kept if a node that does not know it dates the fencing a second earlier', () => {
+test.each([
+  ['a report of the same fencing', 9, { wasTerminateSet: true }],
+  ['no later fencing', 12, {}],
+])('a fencing without a reason takes that of %s', (_, seconds, reason) => {
   const derived = {
     departures: [],
     joins: [],
@@ -133,10 +136,8 @@ test('the reason is kept if a node that does not know it dates the fencing a sec
     clockOffsets: new Map(),
     ringStartsById: new Map(),
   };
-  const stored = [fenced, { ...fenced, ...at(9), wasTerminateSet: true }];
-  expect(buildTimeline(derived, stored, undefined)).toEqual([
-    { ...fenced, wasTerminateSet: true },
-  ]);
+  const stored = [fenced, { ...fenced, ...at(seconds), wasTerminateSet: true }];
+  expect(buildTimeline(derived, stored, undefined)).toEqual([{ ...fenced, ...reason }]);
 });
 
 test.each([

@@ -114,14 +114,45 @@ test.each([
   },
 );
 
-test('a cluster that starts without the node that stopped last raises no alert by fencing it', async () => {
+test.each(['pacemaker-controld.7', 'stonith-api.7'])(
+  'a cluster that starts without the node that stopped last raises no alert if %s fences it',
+  async (client) => {
+    const cluster = await start();
+    await cluster.run(
+      'stopCorosync 1, stopCorosync 2, stopCorosync 3, 60 min, restartCorosync 1, restartCorosync 2, 20 s, crash 3',
+    );
+    cluster.recordFencing(3, 2, { client });
+    await cluster.poll();
+    const { events } = await cluster.readState(1);
+    expect(events.filter(({ evidence }) => evidence?.fencedBy)).toHaveLength(1);
+    for (const id of [1, 2]) expect(await listAlerts(cluster, id)).toEqual([]);
+  },
+);
+
+test("a starting cluster raises no alert while a node waits for the executor's history", async () => {
   const cluster = await start();
   await cluster.run(
-    'stopCorosync 1, stopCorosync 2, stopCorosync 3, 60 min, restartCorosync 1, restartCorosync 2, 20 s, crash 3, recordFencing 3 2, poll',
+    'stopCorosync 3, stopCorosync 2, stopCorosync 1, 30 s, restartCorosync 1, restartCorosync 2',
   );
-  const { events } = await cluster.readState(1);
-  expect(events.filter(({ evidence }) => evidence?.fencedBy)).toHaveLength(1);
-  for (const id of [1, 2]) expect(await listAlerts(cluster, id)).toEqual([]);
+  const reads = vi.spyOn(cluster.machine(2).monitor, 'read');
+  await cluster.run('recordFencing 3 1, poll 35');
+  const states = reads.mock.settledResults
+    .flatMap(({ value }) => value.alerts)
+    .filter(({ check }) => check.id === 'CorosyncNodeVanished')
+    .map(({ state }) => state);
+  expect(new Set(states)).toEqual(new Set(['pending']));
+  expect(await listAlerts(cluster, 2)).toEqual([]);
+});
+
+test('an isolation stays the reason if the fence agent lets the node shut down', async () => {
+  const cluster = await start();
+  await cluster.run(
+    'partition 1 2 | 3, 15 s, shutDown 3, 5 s, recordFencing 3 2, poll, 1 min, heal, boot 3, 1 min',
+  );
+  for (const id of [1, 2])
+    expect(await listAlerts(cluster, id)).toMatchObject([
+      { cause: expect.stringContaining('node3 was isolated, then fenced by node2') },
+    ]);
 });
 
 test("the alert names the fencing in every read, also while a peer's records redate the failure", async () => {

@@ -3,6 +3,7 @@ import { type ClusterEvent, getAbsence, isNodeFailure } from '../../model/event.
 import type { Node } from '../../model/node.ts';
 import { listDeparturesOfNode } from '../../model/node-departures.ts';
 import type { CorosyncState, NodeJoinLeaveStats } from '../state.ts';
+import { findLastAbsence } from './departures.ts';
 
 /** A departure lists the services of Pacemaker's last status, which can be this much older. */
 const MAX_STATUS_LAG_MS = 30_000;
@@ -12,6 +13,8 @@ export interface LastFailure {
   readonly node: Node;
   readonly absence: Absence;
   readonly detectedSecondsAgo: number;
+  /** This node has been away too, so a peer's history may yet show that the cluster was starting. */
+  readonly mayBeClusterStart?: boolean;
 }
 
 type FailureState = Pick<
@@ -62,7 +65,11 @@ function findLastFencing(
   // A node learns of its own fencing only when it is back.
   const detectedAt = (node.id === localId && departure.until) || departure.time;
   const detectedSecondsAgo = Math.max(0, time - detectedAt) / 1000;
-  return { node, absence: getAbsence(departure), detectedSecondsAgo };
+  const mayBeClusterStart =
+    node.id !== localId &&
+    (findLastAbsence(localId, events)?.until ?? -Infinity) >= departure.time;
+  const absence = getAbsence(departure);
+  return { node, absence, detectedSecondsAgo, mayBeClusterStart };
 }
 
 /**

@@ -162,7 +162,8 @@ export function findRecentNodeFailures(
     (peerHistoryWaitSeconds !== undefined &&
       ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
   const problemsByNodeId = new Map<number, Problem>();
-  for (const { node, absence, detectedSecondsAgo } of listLastFailures(state)) {
+  for (const failure of listLastFailures(state)) {
+    const { node, absence, detectedSecondsAgo, mayBeClusterStart } = failure;
     const isMember = members.includes(node.id);
     const isAway =
       !isMember &&
@@ -181,9 +182,10 @@ export function findRecentNodeFailures(
     };
     const options = {
       ...(isAway ? leadWithIsolatingFault(state, details) : details),
-      forSeconds: awaitsPeers(detectedSecondsAgo)
-        ? PEER_HISTORY_WAIT_SECONDS
-        : undefined,
+      forSeconds:
+        mayBeClusterStart || awaitsPeers(detectedSecondsAgo)
+          ? PEER_HISTORY_WAIT_SECONDS
+          : undefined,
     };
     // A failure of a node itself says more than its loss of contact.
     for (const each of [

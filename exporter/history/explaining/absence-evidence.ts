@@ -169,8 +169,13 @@ function collectEvidence(
   const listRecent = (windowMs: number) =>
     earlier.filter((event) => event.time > Math.max(time - windowMs, joinedAt));
   const fencing = findFencing(departure, events, cluster);
+  const hasFencerRestarted =
+    fencing && hasExecutorRestarted(fencing, departure, cluster);
+  // In a starting cluster, dlm_controld asks for the fencing of the nodes that are still away.
   const request =
-    fencing && canExplainDeparture(fencing, departure, events) ? fencing : undefined;
+    fencing && !hasFencerRestarted && canExplainDeparture(fencing, departure, events)
+      ? fencing
+      : undefined;
   const sinceLastAbsence = listRecent(SHUTDOWN_WINDOW_MS).filter(isSincePrevious);
   const wasShutdownRequested =
     departure.kind === 'membership' && sinceLastAbsence.some(isShutdownRequest);
@@ -187,7 +192,7 @@ function collectEvidence(
         ? listFailedLinks(listRecent(RECENT_MS))
         : undefined,
     wasShutdownRequested,
-    hasFencerRestarted: fencing && hasExecutorRestarted(fencing, departure, cluster),
+    hasFencerRestarted,
     // A mode that was set until the next reboot ends without an event.
     mode: (['maintenance', 'standby'] as const).find(
       (mode) =>
@@ -214,8 +219,11 @@ function findFencing(
     .flatMap((event) => (event.kind === 'fenced' ? [event] : []))
     .filter((fencing) => {
       const { time } = fencing;
+      const open = departures.filter((each) => isOpenAt(each, time));
+      // An isolated node can still stop Corosync, as when the agent presses its power button.
       const owner =
-        departures.find((each) => isOpenAt(each, time)) ??
+        open.find(({ kind }) => kind === 'loss') ??
+        open[0] ??
         departures.filter((each) => each.time > time).at(-1);
       if (owner !== departure) return false;
       if (Math.abs(time - departure.time) < FENCING_WINDOW_MS) return true;
