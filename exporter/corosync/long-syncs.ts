@@ -15,6 +15,8 @@ export class LongSyncTracker {
   #startedAt: number | undefined;
   #endedAt = Number.NEGATIVE_INFINITY;
   #seriesStartedAt = 0;
+  /** The length of the last synchronization, plus that of the earlier ones less the pauses since. */
+  #blockedMs = 0;
   #recentUntil = Number.NEGATIVE_INFINITY;
 
   /** Whether a long synchronization or series has ended within `TOTEM_ERROR_LOOKBACK_MS`. */
@@ -31,12 +33,15 @@ export class LongSyncTracker {
   end(): void {
     if (this.#startedAt === undefined) return;
     const now = performance.now();
-    if (this.#startedAt - this.#endedAt > MAX_PAUSE_MS)
-      this.#seriesStartedAt = this.#startedAt;
+    const pauseMs = this.#startedAt - this.#endedAt;
+    if (pauseMs > MAX_PAUSE_MS) this.#seriesStartedAt = this.#startedAt;
+    const blockedMs = Math.max(0, this.#blockedMs - pauseMs) + now - this.#startedAt;
     const isLong =
-      now - this.#startedAt > MAX_SHORT_SYNC_MS ||
+      blockedMs > MAX_SHORT_SYNC_MS ||
       now - this.#seriesStartedAt > MAX_SHORT_SERIES_MS;
     if (isLong) this.#recentUntil = now + TOTEM_ERROR_LOOKBACK_MS;
+    // Without a limit, hours of trouble would count for hours afterwards.
+    this.#blockedMs = Math.min(blockedMs, MAX_SHORT_SYNC_MS);
     this.#startedAt = undefined;
     this.#endedAt = now;
   }

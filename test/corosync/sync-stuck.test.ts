@@ -238,7 +238,7 @@ test('a synchronization of over five seconds is recent for three minutes', () =>
 });
 
 test.each([
-  [4, 4, 1, true],
+  [2, 4, 1, true],
   [4, 2, 4, true],
   [9, 1, 1, true],
   [2, 5, 5, false],
