@@ -155,6 +155,14 @@ test('an isolation stays the reason if the fence agent lets the node shut down',
     ]);
 });
 
+test('an old isolation does not hide the fencing after a clean exit', async () => {
+  const cluster = await start();
+  await cluster.run(
+    'partition 1 2 | 3, 5 min, stopCorosync 2, restartCorosync 2, 5 min, shutDown 3, 5 s, recordFencing 3 2, poll, 1 min, heal, boot 3, 1 min',
+  );
+  expect(await listAlerts(cluster, 1)).toMatchObject(STOPPED_AND_FENCED);
+});
+
 test("the alert names the fencing in every read, also while a peer's records redate the failure", async () => {
   const cluster = await start();
   // This is too little to be corrected, so node2 dates the ring earlier than node1.

@@ -220,9 +220,11 @@ function findFencing(
     .filter((fencing) => {
       const { time } = fencing;
       const open = departures.filter((each) => isOpenAt(each, time));
-      // An isolated node can still stop Corosync, as when the agent presses its power button.
+      // A node that was just isolated can still stop Corosync, if the agent shuts it down.
       const owner =
-        open.find(({ kind }) => kind === 'loss') ??
+        open.find(
+          (each) => each.kind === 'loss' && time - each.time < FENCING_WINDOW_MS,
+        ) ??
         open[0] ??
         departures.filter((each) => each.time > time).at(-1);
       if (owner !== departure) return false;
