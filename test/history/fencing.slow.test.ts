@@ -144,15 +144,29 @@ test("a starting cluster raises no alert while a node waits for the executor's h
   expect(await listAlerts(cluster, 2)).toEqual([]);
 });
 
-test('an isolation stays the reason if the fence agent lets the node shut down', async () => {
+test.each([
+  ['the fence agent lets the node shut down', '15 s, shutDown 3, 5 s'],
+  ['a slow fence agent lets the node shut down', '130 s, shutDown 3, 5 s'],
+  ['the node was shut down long before its fencing', '1 min, shutDown 3, 5 min'],
+])('an isolation stays the reason if %s', async (_, steps) => {
   const cluster = await start();
   await cluster.run(
-    'partition 1 2 | 3, 15 s, shutDown 3, 5 s, recordFencing 3 2, poll, 1 min, heal, boot 3, 1 min',
+    `partition 1 2 | 3, ${steps}, recordFencing 3 2, poll, 1 min, heal, boot 3, 1 min`,
   );
   for (const id of [1, 2])
     expect(await listAlerts(cluster, id)).toMatchObject([
       { cause: expect.stringContaining('node3 was isolated, then fenced by node2') },
     ]);
+});
+
+test('a crashed node that boots while it is cut off is not fenced for its clean exit', async () => {
+  const cluster = await start();
+  await cluster.run(
+    'crash 3, partition 1 2 | 3, 2 min, boot 3, 20 s, shutDown 3, 5 s, recordFencing 3 2, poll, 1 min, heal, boot 3, 1 min',
+  );
+  expect(await listAlerts(cluster, 1)).toMatchObject([
+    { cause: expect.stringContaining('node3 was fenced by node2') },
+  ]);
 });
 
 test('an old isolation does not hide the fencing after a clean exit', async () => {

@@ -215,16 +215,18 @@ function findFencing(
   { departures, others }: NodeEvents,
   cluster: WholeCluster,
 ): Fencing | undefined {
-  return others
-    .flatMap((event) => (event.kind === 'fenced' ? [event] : []))
+  const fencings = others.flatMap((event) => (event.kind === 'fenced' ? [event] : []));
+  const isAwaitedBy = (fencing: Fencing, loss: NodeDepartureEvent): boolean =>
+    fencing.time - loss.time < FENCING_WINDOW_MS ||
+    (!hasExecutorRestarted(fencing, loss, cluster) &&
+      !fencings.some(({ time }) => loss.time < time && time < fencing.time));
+  return fencings
     .filter((fencing) => {
       const { time } = fencing;
       const open = departures.filter((each) => isOpenAt(each, time));
-      // A node that was just isolated can still stop Corosync, if the agent shuts it down.
+      // A node that is cut off can still stop Corosync. The others fence it for the loss that they saw.
       const owner =
-        open.find(
-          (each) => each.kind === 'loss' && time - each.time < FENCING_WINDOW_MS,
-        ) ??
+        open.find((each) => each.kind === 'loss' && isAwaitedBy(fencing, each)) ??
         open[0] ??
         departures.filter((each) => each.time > time).at(-1);
       if (owner !== departure) return false;
