@@ -2,6 +2,8 @@ import { TOTEM_ERROR_LOOKBACK_MS } from '../model/totem.ts';
 
 /** A longer synchronization blocks the clients noticeably. A clean stop or start takes less. */
 const MAX_SHORT_SYNC_MS = 5_000;
+/** The pause that makes up for a second of synchronization. Clean restarts leave far longer ones. */
+const PAUSE_PER_SYNC = 3;
 /** Synchronizations with shorter pauses form a series. Totem can gather for the whole pause. */
 const MAX_PAUSE_MS = 5_000;
 /** The longest series of one restart: the node's departure, a pause, and its return. */
@@ -15,7 +17,7 @@ export class LongSyncTracker {
   #startedAt: number | undefined;
   #endedAt = Number.NEGATIVE_INFINITY;
   #seriesStartedAt = 0;
-  /** The length of the last synchronization, plus that of the earlier ones less the pauses since. */
+  /** The length of the last synchronization, plus what the pauses have left of the earlier ones. */
   #blockedMs = 0;
   #recentUntil = Number.NEGATIVE_INFINITY;
 
@@ -35,7 +37,8 @@ export class LongSyncTracker {
     const now = performance.now();
     const pauseMs = this.#startedAt - this.#endedAt;
     if (pauseMs > MAX_PAUSE_MS) this.#seriesStartedAt = this.#startedAt;
-    const blockedMs = Math.max(0, this.#blockedMs - pauseMs) + now - this.#startedAt;
+    const earlierMs = Math.max(0, this.#blockedMs - pauseMs / PAUSE_PER_SYNC);
+    const blockedMs = earlierMs + now - this.#startedAt;
     const isLong =
       blockedMs > MAX_SHORT_SYNC_MS ||
       now - this.#seriesStartedAt > MAX_SHORT_SERIES_MS;

@@ -241,8 +241,12 @@ test.each([
   [2, 4, 1, true],
   [4, 2, 4, true],
   [9, 1, 1, true],
-  [2, 5, 5, false],
+  [20, 1, 4, true],
+  [2, 5, 6, true],
+  [20, 3, 8, true],
+  [2, 3, 5, false],
   [20, 2, 6, false],
+  [20, 5, 15, false],
 ])(
   '%d synchronizations of %d s with pauses of %d s count as a long one: %s',
   (count, seconds, pauseSeconds, isLong) => {
