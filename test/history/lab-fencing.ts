@@ -39,7 +39,14 @@ export async function enableFencing(site: ClusterStack): Promise<void> {
     ),
     'crm_attribute --name stonith-enabled --update true',
   );
-  await waitForMetric(site, 1, /^pacemaker_resource_running\{resource="device".* 1$/m);
+  const isRunning = /^pacemaker_resource_running\{resource="device".* 1$/m;
+  await waitForMetric(site, 1, isRunning).catch(async (cause) => {
+    const { stdout, stderr } = await site.lab.exec(1, 'sh', [
+      '-c',
+      'timeout 30 crm_mon --one-shot --inactive',
+    ]);
+    throw new Error(`No fence device in the metrics:\n${stdout}${stderr}`, { cause });
+  });
 }
 
 /** Cuts the power of node3 when the fence device is called. */

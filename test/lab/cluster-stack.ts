@@ -79,6 +79,13 @@ export async function startClusterStack(
     // An exporter that saw the resources stopped would start its alert timers before a fault.
     await waitForResources(lab);
     for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
+    // A starting crm_mon can miss a change, which then stays hidden until the next one.
+    for (const exporter of site.exporters)
+      await exporter.scrapeUntil(
+        ({ value }) => value('pacemaker_up') === 1,
+        300_000,
+        500,
+      );
   }
   return site;
 }
