@@ -29,13 +29,13 @@ export async function withCluster(
 ): Promise<void> {
   const cluster = [new Machine(suite, 'full'), new Machine(suite, 'full')] as const;
   try {
-    for (const node of cluster) {
+    for (const [index, node] of cluster.entries()) {
       node.write('/etc/corosync/corosync.conf', COROSYNC_CONF);
       node.write('/etc/hosts', '127.0.0.1 localhost\n10.0.0.1 node1\n10.0.0.2 node2\n');
       run('systemctl', `--root=${node.root}`, 'disable', 'corosync', 'pacemaker');
       await node.boot();
+      node.joinNetwork(cluster[0], index + 1);
     }
-    cluster[0].connect(cluster[1]);
     for (const node of cluster) node.sh('systemctl start pacemaker');
     await createResource(cluster[0]);
     await test(cluster);
@@ -69,4 +69,27 @@ export function exchangesReports(cluster: Cluster): boolean {
 /** Kills Corosync on a node. `systemctl start pacemaker` brings the node back. */
 export function crashCorosync(node: Machine): void {
   node.sh('systemctl stop pacemaker; systemctl kill --signal=KILL corosync');
+}
+
+/**
+ * Cuts the power of node2, and boots it after node1 has fenced it. Fencing is enabled only for
+ * that time. `systemctl start pacemaker` brings the node back into the cluster.
+ */
+export async function fenceNode2([one, two]: Cluster): Promise<void> {
+  for (const node of [one, two])
+    node.copy('test/lab/fence-device', '/usr/sbin/fence_legacy');
+  const target = '<nvpair id="target" name="pcmk_host_list" value="node2"/>';
+  const device = `<primitive id="device" class="stonith" type="fence_legacy"><instance_attributes id="targets">${target}</instance_attributes></primitive>`;
+  one.sh('crm_attribute --name stonith-enabled --update true');
+  one.sh(`cibadmin --create --scope resources --xml-text '${device}'`);
+  await step('the fence device runs', () =>
+    one.sh('crm_resource --locate --resource device').includes('is running on'),
+  );
+  await two.kill();
+  await step('node1 fences node2', () =>
+    one.sh('crm_mon --one-shot').includes('OFFLINE: [ node2 ]'),
+  );
+  one.sh('crm_attribute --name stonith-enabled --update false');
+  await two.boot();
+  two.joinNetwork(one, 2);
 }

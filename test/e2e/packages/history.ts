@@ -18,6 +18,10 @@ export const readEvents = (machine: Machine): readonly ApiEvent[] =>
 export const findFailure = (events: readonly ApiEvent[]): ApiEvent | undefined =>
   events.find(({ kind, node }) => kind === 'loss' && node?.id === 2);
 
+/** Whether the history has a fencing. */
+export const hasFencing = (events: readonly ApiEvent[]): boolean =>
+  events.some(({ kind }) => kind === 'fenced');
+
 /** Whether node2 has failed, and has joined again. */
 export function hasFailureAndRejoin(events: readonly ApiEvent[]): boolean {
   const failure = findFailure(events);

@@ -96,14 +96,6 @@ export class Machine {
     this.#enter('--', 'sh', '-c', 'echo 0 > /proc/sys/user/max_user_namespaces');
   }
 
-  /** Connects two running machines with a veth pair. They get 10.0.0.1 and 10.0.0.2. */
-  connect(other: Machine): void {
-    const peer = ['peer', 'name', 'eth0', 'netns', other.#initPid];
-    run('ip', 'link', 'add', 'eth0', 'netns', this.#initPid, 'type', 'veth', ...peer);
-    this.sh('ip address add 10.0.0.1/24 dev eth0; ip link set eth0 up');
-    other.sh('ip address add 10.0.0.2/24 dev eth0; ip link set eth0 up');
-  }
-
   /** Connects a running machine to a bridge in `hub`, which must be the first. It gets 10.0.0.NUMBER. */
   joinNetwork(hub: Machine, number: number): void {
     if (hub === this) this.sh('ip link add eth0 type bridge');

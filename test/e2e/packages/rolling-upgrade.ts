@@ -5,12 +5,14 @@ import {
   type Cluster,
   crashCorosync,
   exchangesReports,
+  fenceNode2,
   withCluster,
 } from './cluster.ts';
 import {
   assertEventsKept,
   findFailure,
   hasFailureAndRejoin,
+  hasFencing,
   readEvents,
 } from './history.ts';
 import { type FiringAlert, Prometheus } from './prometheus.ts';
@@ -54,6 +56,8 @@ interface Expectations {
   readonly crashAlert: string;
   /** The labels whose values a later release has corrected. */
   readonly correctedLabels?: readonly string[];
+  /** Whether the incident before the upgrade includes a fencing. */
+  readonly storesFencing?: boolean;
   /** Whether node2 holds the reboot lock throughout the upgrade. */
   readonly holdsLock?: boolean;
   /** Whether some rules of that release cannot be evaluated while several nodes report the lock. */
@@ -103,6 +107,7 @@ const SINCE_0_7_0: Expectations = {
 
 const SINCE_1_0_0: Expectations = {
   ...SINCE_0_7_0,
+  storesFencing: true,
   holdsLock: true,
   sendsNoNotification: true,
 };
@@ -182,7 +187,7 @@ export async function testRollingUpgrade(
       node.write(SETTINGS_FILE, expected.settings);
       node.sh('systemctl restart corosync-exporter');
     }
-    await recordIncident(cluster);
+    await recordIncident(cluster, expected);
     await step('the settings take effect', () =>
       assertSettingsApply(cluster, expected),
     );
@@ -283,10 +288,14 @@ export async function testRollingUpgrade(
 }
 
 /** Crashes node2 and brings it back, so that the event history has an incident. */
-async function recordIncident(cluster: Cluster): Promise<void> {
+async function recordIncident(
+  cluster: Cluster,
+  { storesFencing }: Expectations,
+): Promise<void> {
   const [one, two] = cluster;
   await step('the earlier exporters exchange reports', () => exchangesReports(cluster));
-  crashCorosync(two);
+  if (storesFencing) await fenceNode2(cluster);
+  else crashCorosync(two);
   await step('node1 records the failure of node2', () =>
     Boolean(findFailure(readEvents(one))),
   );
@@ -296,6 +305,10 @@ async function recordIncident(cluster: Cluster): Promise<void> {
   );
   // In 0.5.0, node2 records its own return as a join of node1.
   await step('node1 records the rejoin', () => hasFailureAndRejoin(readEvents(one)));
+  if (storesFencing)
+    await step('both nodes have the fencing in their history', () =>
+      cluster.map(readEvents).every(hasFencing),
+    );
 }
 
 function assertLockHeld(cluster: Cluster): void {
