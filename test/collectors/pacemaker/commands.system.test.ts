@@ -144,6 +144,21 @@ test.each([
   },
 );
 
+test.each([
+  ["couldn't find command: fuser", 'couldn\\&apos;t find command: fuser'],
+  ['"a" <b> & &lt;', '\\&quot;a\\&quot; \\&lt;b\\&gt; \\&amp; \\&amp;lt;'],
+])('the exit reason %s of a failed start arrives unchanged', (text, inCib) => {
+  const cluster = new Scheduler({ resources: primitive('vip') });
+  cluster.runCommand(`cibadmin --delete-all --force --xpath //lrm_resource`);
+  cluster.settle('--op-inject=vip_start_0@node1=1');
+  cluster.runCommand(
+    `sed -i '/rc-code="1"/{s/ exit-reason="[^"]*"//; s/rc-code="1"/& exit-reason="${inCib}"/}' "$CIB_file"`,
+  );
+  expect(cluster.readState().events).toContainEqual(
+    expect.objectContaining({ kind: 'failed', reason: expect.stringContaining(text) }),
+  );
+});
+
 test.each(cases)('%s', (_, create, command, next) => {
   const cluster = create();
   expect(cluster.listNextActions()).toEqual([]);

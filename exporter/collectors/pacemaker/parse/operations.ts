@@ -4,7 +4,12 @@ import type { StrayInstance } from '../state.ts';
 import type { Cib } from './cib.ts';
 import { readFencingEvents } from './fence-history.ts';
 import { stripCloneInstanceNumber } from './resources.ts';
-import { isCrmMonTrue, isNonZeroDuration, parseTime } from './values.ts';
+import {
+  isCrmMonTrue,
+  isNonZeroDuration,
+  parseExitReason,
+  parseTime,
+} from './values.ts';
 import {
   findChild,
   listChildren,
@@ -217,7 +222,7 @@ function formatReason({
   // Pacemaker 3 calls a completed operation "Done".
   const result = status === 'complete' || status === 'Done' ? exitstatus : status;
   const reason = exitreason
-    ? `${task}: ${result}. ${exitreason}`
+    ? `${task}: ${result}. ${parseExitReason(exitreason)}`
     : `${task}: ${result}`;
   return reason.slice(0, MAX_REASON_LENGTH);
 }

@@ -1,6 +1,6 @@
 import type { XmlAttributeValue } from './xml.ts';
 
-// The spellings of booleans, roles, scores and times in Pacemaker's XML.
+// The spellings of booleans, roles, scores, times and texts in Pacemaker's XML.
 
 /** The number that Pacemaker uses for INFINITY in scores and fail counts. */
 export const SCORE_INFINITY = 1_000_000;
@@ -71,3 +71,15 @@ export function parseTime(text: XmlAttributeValue): number {
   const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
   return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
 }
+
+const CHARACTERS_BY_ENTITY: ReadonlyMap<string, string> = new Map([
+  ['&lt;', '<'],
+  ['&gt;', '>'],
+  ['&quot;', '"'],
+  ['&apos;', "'"],
+  ['&amp;', '&'],
+]);
+
+/** Returns an agent's exit reason. crm_mon escapes it twice, and the XML parser decodes it once. */
+export const parseExitReason = (text: string): string =>
+  text.replace(/&[a-z]+;/g, (entity) => CHARACTERS_BY_ENTITY.get(entity) ?? entity);
