@@ -67,6 +67,12 @@ test('every alert has a reference entry with its meaning, diagnosis and fix', ()
   expect(alertNames.filter((alert) => !isComplete(alert))).toEqual([]);
 });
 
+test('no guide links to the changelog, which the packages install compressed', () => {
+  expect(guides.filter((file) => /\]\([./]*CHANGELOG\.md/.test(read(file)))).toEqual(
+    [],
+  );
+});
+
 test('rules and dashboards use only metrics that exist', () => {
   const names = allMetrics.map(({ name }) => name);
   const prefixes = new Set(names.map((name) => name.replace(/_.*/, '')));
