@@ -34,7 +34,12 @@ const isStopped = /name="target-role" value="Stopped"/;
 const cases: Readonly<
   Record<string, readonly [name: string, pattern: RegExp, setup: string]>
 > = {
-  'Clear the failures': ['vip', /fail-count-vip/, 'crm_resource -F -r vip -N node1'],
+  // `crm_resource --fail` would restart vip, and a cleanup during a start can make it fail.
+  'Clear the failures': [
+    'vip',
+    /fail-count-vip/,
+    "attrd_updater --name 'fail-count-vip#monitor_10000' --update 1",
+  ],
   'Enable a resource': ['web', isStopped, stop('web')],
   'Enable a fence device': ['fence', isStopped, stop('fence')],
   'Remove the bans': ['web', /cli-ban/, 'crm_resource --ban -r web -N node2'],
@@ -89,7 +94,7 @@ test.each(Object.entries(cases))(
       await expect.poll(() => shows(pattern)).toBe(true);
       const result = await run(command.replace('NAME', name).replace('NODE', 'node3'));
       expect(result, result.stdout).toMatchObject({ code: 0 });
-      await expect.poll(() => shows(pattern), { message: command }).toBe(false);
+      await expect.poll(show, { message: command }).not.toMatch(pattern);
     }
   },
 );
