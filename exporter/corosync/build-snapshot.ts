@@ -33,8 +33,8 @@ export function buildSnapshot(
     simulated,
     up,
     syncing,
-    hasRecentLongSync: tracked.isMembershipKnown
-      ? tracked.membership.hasRecentLongSync
+    hasRecentBlockingChange: tracked.isMembershipKnown
+      ? tracked.membership.hasRecentBlockingChange
       : undefined,
     downSeconds: tracked.liveness.downSeconds,
     outage: tracked.liveness.isNotReady

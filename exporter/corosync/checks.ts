@@ -110,7 +110,7 @@ export const CorosyncSyncStuck = defineCheck({
     'isTokenOverdue',
     'isGathering',
     'hasRecentTotemTimeout',
-    'hasRecentLongSync',
+    'hasRecentBlockingChange',
   ],
   *find(state, check) {
     const { up, syncing, votes, quorum, localNodeName: node } = state;
@@ -131,7 +131,7 @@ export const CorosyncSyncStuck = defineCheck({
     if (!up || !(isSyncing || isChangingMembership(state))) return;
     // The short changes of clean stops and starts must not add up. Without evidence, they do.
     const isUntroubled =
-      state.hasRecentTotemTimeout === false && state.hasRecentLongSync === false;
+      state.hasRecentTotemTimeout === false && state.hasRecentBlockingChange === false;
     yield createProblem(
       isUntroubled ? { ...check, pendingFlapWindowSeconds: 0 } : check,
       { node },

@@ -137,13 +137,13 @@ test('one long wait fires the alert, and separate short ones do not add up', () 
   expect(fires('ttw.....t')).toBe(false);
 });
 
-const UNTROUBLED = { hasRecentTotemTimeout: false, hasRecentLongSync: false };
+const UNTROUBLED = { hasRecentTotemTimeout: false, hasRecentBlockingChange: false };
 
 test.each([
   { hasRecentTotemTimeout: true },
-  { hasRecentLongSync: true },
+  { hasRecentBlockingChange: true },
   { hasRecentTotemTimeout: undefined },
-  { hasRecentLongSync: undefined },
+  { hasRecentBlockingChange: undefined },
 ])('with %o, changes that recur within half a minute add up', (evidence) => {
   expect(fires('.....w'.repeat(4), { ...UNTROUBLED, ...evidence })).toBe(true);
   expect(fires('......w'.repeat(10), { ...UNTROUBLED, ...evidence })).toBe(false);
@@ -221,9 +221,9 @@ test('a synchronization of over five seconds is recent for three minutes', () =>
     tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
     vi.advanceTimersByTime(1000 * seconds);
     tracker.handle({ kind: 'quorum', ...ring, quorate: true });
-    return tracker.hasRecentLongSync;
+    return tracker.hasRecentBlockingChange;
   };
-  expect(tracker.hasRecentLongSync).toBeUndefined();
+  expect(tracker.hasRecentBlockingChange).toBeUndefined();
   expect(synchronize(1n, 0)).toBe(false);
   expect(synchronize(2n, 5)).toBe(false);
   vi.advanceTimersByTime(10_000);
@@ -235,6 +235,28 @@ test('a synchronization of over five seconds is recent for three minutes', () =>
   expect(synchronize(6n, 600)).toBe(true);
   vi.advanceTimersByTime(180_000);
   expect(synchronize(7n, 1)).toBe(false);
+});
+
+test('a crash with a return within the token timeout is recent for three minutes, and a clean restart is not', () => {
+  const tracker = new MembershipTracker({ enter() {} }, () => {});
+  let seq = 0n;
+  const change = (members: number[], joined: number[], left: number[]) => {
+    seq += 4n;
+    const ring = { ringId: { nodeid: 1, seq }, members };
+    tracker.handle({ kind: 'nodelist', ...ring, joined, left });
+    tracker.handle({ kind: 'quorum', ...ring, quorate: true });
+    return tracker.hasRecentBlockingChange;
+  };
+  expect(change([1, 2, 3], [], [])).toBe(false);
+  expect(change([1, 2], [], [3])).toBe(false);
+  // One node returns while the next one stops.
+  expect(change([1, 3], [3], [2])).toBe(false);
+  expect(change([1, 2, 3], [2], [])).toBe(false);
+  expect(change([1, 2, 3], [3], [3])).toBe(true);
+  vi.advanceTimersByTime(179_000);
+  expect(tracker.hasRecentBlockingChange).toBe(true);
+  vi.advanceTimersByTime(1000);
+  expect(tracker.hasRecentBlockingChange).toBe(false);
 });
 
 test.each([
@@ -259,7 +281,7 @@ test.each([
       tracker.handle({ kind: 'quorum', ...ring, quorate: true });
       vi.advanceTimersByTime(1000 * pauseSeconds);
     }
-    expect(tracker.hasRecentLongSync).toBe(isLong);
+    expect(tracker.hasRecentBlockingChange).toBe(isLong);
   },
 );
 

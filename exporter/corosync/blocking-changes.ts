@@ -10,10 +10,10 @@ const MAX_PAUSE_MS = 5_000;
 const MAX_SHORT_SERIES_MS = 2 * MAX_SHORT_SYNC_MS + MAX_PAUSE_MS;
 
 /**
- * Notices membership changes that take long to synchronize, alone or as a series. Times are on the
- * monotonic clock.
+ * Notices membership changes that block the clients without a timeout of Totem. They take long to
+ * synchronize, alone or as a series, or follow a crash. Times are on the monotonic clock.
  */
-export class LongSyncTracker {
+export class BlockingChangeTracker {
   #startedAt: number | undefined;
   #endedAt = Number.NEGATIVE_INFINITY;
   #seriesStartedAt = 0;
@@ -21,18 +21,23 @@ export class LongSyncTracker {
   #blockedMs = 0;
   #recentUntil = Number.NEGATIVE_INFINITY;
 
-  /** Whether a long synchronization or series has ended within `TOTEM_ERROR_LOOKBACK_MS`. */
-  get hasRecentLongSync(): boolean {
+  /** Whether such a change has happened within `TOTEM_ERROR_LOOKBACK_MS`. */
+  get hasRecentBlockingChange(): boolean {
     return performance.now() < this.#recentUntil;
   }
 
+  /** Notes that a node has crashed and returned before Totem gave up waiting for the token. */
+  recordQuickReturn(): void {
+    this.#recentUntil = performance.now() + TOTEM_ERROR_LOOKBACK_MS;
+  }
+
   /** Notes that a synchronization is running. A further ring can begin before it ends. */
-  begin(): void {
+  beginSync(): void {
     this.#startedAt ??= performance.now();
   }
 
   /** Ends the running synchronization, if there is one. */
-  end(): void {
+  endSync(): void {
     if (this.#startedAt === undefined) return;
     const now = performance.now();
     const pauseMs = this.#startedAt - this.#endedAt;
@@ -50,7 +55,7 @@ export class LongSyncTracker {
   }
 
   /** Forgets the running synchronization, because Corosync has exited at an unknown point of it. */
-  cancel(): void {
+  cancelSync(): void {
     this.#startedAt = undefined;
   }
 }
