@@ -140,9 +140,14 @@ test.each([
     ['node1', 'node1'],
   ],
   [
-    'a fencing by the controller that a request has joined',
+    'the same two requests, listed in the other order',
     ['stonith_admin.72 node1 node2 7', 'pacemaker-controld.71 node2 node2 7'],
-    [undefined, undefined],
+    ['node1', 'node1'],
+  ],
+  [
+    'two merged requests of programs',
+    ['stonith-api.72 node1 node2 7', 'stonith-api.71 node2 node2 7'],
+    ['node1', 'node1'],
   ],
   [
     'the controller, after an earlier request',

@@ -33,9 +33,10 @@ export function readFencingEvents(
       by: String(entry.delegate || entry.origin),
     };
     if (!isSuccess(entry)) return { ...event, kind: 'fencingFailed' };
-    const requestedOn = findRequestingNode(
-      findFirstRequest(entry, successesByTarget.get(entry.target) ?? []),
-    );
+    const successes = successesByTarget.get(entry.target) ?? [];
+    const [requestedOn] = listMergedRequests(entry, successes)
+      .flatMap((request) => findRequestingNode(request) ?? [])
+      .sort();
     return { ...event, kind: 'fenced', ...(requestedOn && { requestedOn }) };
   });
 }
@@ -43,21 +44,17 @@ export function readFencingEvents(
 const isSuccess = ({ status }: FenceEntry): boolean => status === 'success';
 
 /**
- * Returns the request that caused a fencing. While an agent runs, the fencer merges further
- * requests into the first, such as that of the controller when it misses the node. The first one
- * ends first, and crm_mon lists the newest first.
+ * Lists the requests that one fencing has fulfilled. While an agent runs, the fencer merges further
+ * requests into the first, such as that of the controller when it misses the node. They can end at
+ * the same time, so their order in the history does not say which came first.
  */
-function findFirstRequest(
+function listMergedRequests(
   entry: FenceEntry,
   successes: readonly FenceEntry[],
-): FenceEntry {
+): FenceEntry[] {
   const time = parseTime(entry.completed);
-  return (
-    successes
-      .filter(
-        ({ completed }) => Math.abs(parseTime(completed) - time) <= MERGED_WITHIN_MS,
-      )
-      .at(-1) ?? entry
+  return successes.filter(
+    ({ completed }) => Math.abs(parseTime(completed) - time) <= MERGED_WITHIN_MS,
   );
 }
 
