@@ -26,7 +26,7 @@ export class BlockingChangeTracker {
     return performance.now() < this.#recentUntil;
   }
 
-  /** Notes that a node has crashed and returned before Totem gave up waiting for the token. */
+  /** Notes that a node has left and joined in one change, usually after a crash. */
   recordQuickReturn(): void {
     this.#recentUntil = performance.now() + TOTEM_ERROR_LOOKBACK_MS;
   }

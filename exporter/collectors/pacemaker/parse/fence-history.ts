@@ -34,6 +34,7 @@ export function readFencingEvents(
     };
     if (!isSuccess(entry)) return { ...event, kind: 'fencingFailed' };
     const successes = successesByTarget.get(entry.target) ?? [];
+    // If several programs have asked, sorting makes the choice independent of the listed order.
     const [requestedOn] = listMergedRequests(entry, successes)
       .flatMap((request) => findRequestingNode(request) ?? [])
       .sort();
