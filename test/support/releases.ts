@@ -22,6 +22,7 @@ export const RELEASE_COMMITS = {
   '1.2.1': '1a1ac349',
   '1.2.2': '271e25fa',
   '1.3.0': '34e42c33',
+  '1.3.1': '3f052c5f',
 } as const;
 
 /** A published version of this project. */
