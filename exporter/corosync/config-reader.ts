@@ -196,6 +196,7 @@ const TRACKED_KEYS = [
   'config.totemconfig_reload_in_progress',
   'runtime.config.totem.token',
   'runtime.config.totem.consensus',
+  'runtime.config.totem.hold',
   'runtime.votequorum.wait_for_all_status',
 ];
 
@@ -229,6 +230,8 @@ async function readConfiguration(
     hash: wasRejected ? undefined : hashSettings(settings, listed),
     knownKeysHash: wasRejected ? undefined : hashSettings(known, listed),
     reloadFailed,
+    tokenHoldSeconds:
+      Number(await cmap.get('runtime.config.totem.hold')) / 1000 || undefined,
     waitingForAll: (await cmap.get('runtime.votequorum.wait_for_all_status')) === 1,
   };
   // The first reload creates this key. It is read last, to cover a reload in between.

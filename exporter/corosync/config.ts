@@ -88,6 +88,8 @@ export interface RunningCorosyncConfig {
    * remaining nodes to agree on a new membership.
    */
   readonly consensusTimeoutSeconds?: number | undefined;
+  /** How long the token rests on an idle ring, in seconds. */
+  readonly tokenHoldSeconds?: number | undefined;
   /** A quorum device is configured. */
   readonly qdevice: boolean;
   /** How long a membership change waits for the quorum device. Undefined without one. */

@@ -10,18 +10,20 @@ import {
   type QuorumEvent,
 } from '../../src/index.ts';
 import { type LogFields, log } from '../util/log.ts';
+import { TOKEN_AGE_KEY } from './progress/announcements.ts';
 
 /** An event that a dispatch of any Corosync service can return. */
 export type IpcEvent = QuorumEvent | CpgEvent | CmapEvent;
 
-/** Logs the events that one dispatch has returned. */
+/** Logs the events that one dispatch has returned, except the token's age, which always changes. */
 export function logDispatchedEvents(
   library: string,
   events: readonly IpcEvent[],
 ): void {
   if (!log.isEnabled('debug')) return;
   for (const event of events)
-    log.debug('Event dispatched', { library, kind: event.kind, ...describe(event) });
+    if (event.kind !== 'cmap' || event.key !== TOKEN_AGE_KEY)
+      log.debug('Event dispatched', { library, kind: event.kind, ...describe(event) });
 }
 
 /** Logs the function and the result code, if the exception is a failed call to Corosync. */

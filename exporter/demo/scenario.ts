@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
+import { TICK_MS, TOKEN_AGE_KEY } from '../corosync/progress/announcements.ts';
 import {
   decodeLockGroupMessage,
   encodeLockGroupMessage,
@@ -18,6 +19,9 @@ const QUORUM_LOSS_PHASE_MS = 60_000;
 const PING_INTERVAL_MS = 1_000;
 /** A peer's report expires unless it is repeated, even within one phase. */
 const PEER_REPORT_INTERVAL_MS = 10_000;
+
+/** How long the token is missing when nodes fail: the token timeout plus the consensus timeout. */
+const TOKEN_WAIT_MS = 6_600;
 
 /** The faults that are active during one phase of the demo. */
 interface Phase {
@@ -68,12 +72,10 @@ export function createDemoCorosync(): SimulatedCorosync {
   });
   corosync.setStats({
     'stats.srp.operational_token_lost': 0,
-    'stats.srp.gather_token_lost': 0,
-    'stats.srp.commit_token_lost': 0,
-    'stats.srp.recovery_token_lost': 0,
     'stats.srp.mcast_retx': 0,
     'stats.srp.consensus_timeouts': 0,
     'stats.srp.mtt_rx_token': 40,
+    [TOKEN_AGE_KEY]: 0,
     'stats.srp.firewall_enabled_or_nic_failure': 0,
   });
   // knet gives each node a single loopback link to itself.
@@ -95,8 +97,10 @@ export function startDemoCluster(): DemoCluster {
   const corosync = createDemoCorosync();
   corosync.onMulticast = (message, group) => approveReboot(corosync, message, group);
   let current = HEALTHY;
+  let tokenLostAt = Number.NEGATIVE_INFINITY;
   void runPhases((phase) => {
     current = phase;
+    if (phase.absent) tokenLostAt = performance.now();
     applyPhase(corosync, phase, CURRENT_EXPORTER_REPORT);
   });
   setInterval(() => {
@@ -107,6 +111,11 @@ export function startDemoCluster(): DemoCluster {
   setInterval(() => {
     if (!current.frozen) sendPeerReports(corosync, current, CURRENT_EXPORTER_REPORT);
   }, PEER_REPORT_INTERVAL_MS);
+  setInterval(() => {
+    const waitMs = Math.round(performance.now() - tokenLostAt);
+    if (!current.frozen)
+      corosync.setStats({ [TOKEN_AGE_KEY]: waitMs < TOKEN_WAIT_MS ? waitMs : 20 });
+  }, TICK_MS);
   const pacemaker = createDemoPacemakerReader(
     () => corosync.members,
     () => current.banned === true,

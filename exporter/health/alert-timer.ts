@@ -19,7 +19,7 @@ const DEFERRAL_TOLERANCE_MS = 5_000;
  * What the reads since a problem's last failure have shown.
  *
  * - `failing`: the last read found the problem.
- * - `held`: the check has been unknown or inhibited since then.
+ * - `held`: the check has been unknown or inhibited since then, or its `holdSeconds` are running.
  * - `replaced`: the problem has got another delay, and with it another timer.
  * - `passed`: the check has passed.
  */
@@ -55,6 +55,20 @@ export const isActive = ({ phase }: AlertTimer): boolean =>
 export const hasExpired = (timer: AlertTimer, now: number): boolean =>
   now - timer.lastActiveAt > FLAP_WINDOW_SECONDS ||
   now - timer.lastFailedAt > MAX_HOLD_SECONDS;
+
+/** Whether a problem's delay has elapsed, if its timer has been running for `timerSeconds`. */
+export const isDue = (
+  { measured, forSeconds }: Problem,
+  timerSeconds: number,
+): boolean =>
+  (measured?.seconds ?? 0) >= forSeconds ||
+  (!measured?.hasPaused && timerSeconds >= forSeconds);
+
+/** Whether a passing check is too early to end a timer's alert. */
+export const isHeldByProblem = (
+  { problem, stage, lastFailedAt }: AlertTimer,
+  now: number,
+): boolean => stage === 'firing' && now - lastFailedAt < (problem.holdSeconds ?? 0);
 
 /** Whether a timer ends instead of entering a phase, because its check ignores flapping. */
 export const isDiscardedOnEntering = (

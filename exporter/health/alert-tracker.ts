@@ -11,6 +11,8 @@ import {
   isActive,
   isContinuedBy,
   isDiscardedOnEntering,
+  isDue,
+  isHeldByProblem,
   type TimerPhase,
   type TimerStage,
 } from './alert-timer.ts';
@@ -48,13 +50,17 @@ export class AlertTracker {
       dropProblemsBeyondAlertLimit(problems),
       now,
     );
-    const resumed: AlertTimer[] = [];
+    const changed: AlertTimer[] = [];
     for (const [key, timer] of failing) {
-      if (this.#timers.get(key)?.phase === 'passed') resumed.push(timer);
+      const previous = this.#timers.get(key);
+      // A measured fault fires before it is in the file, and a new exporter cannot measure it at once.
+      const isUnsaved =
+        timer.problem.measured && !(previous && wasRestorable(previous));
+      if (previous?.phase === 'passed' || isUnsaved) changed.push(timer);
       this.#timers.set(key, timer);
     }
     const { held, passed } = this.#advanceOtherTimers(failing, isUnknown, now);
-    this.#save([...passed, ...resumed], now);
+    this.#save([...passed, ...changed], now);
     return sortBySeverity(
       [...failing.values(), ...held].map((timer) => toAlert(timer, now)),
     );
@@ -78,7 +84,10 @@ export class AlertTracker {
       const found = this.#timers.get(key);
       const own = found && isContinuedBy(found, problem, now) ? found : undefined;
       const active = own && isActive(own) ? own : findActiveTimer(problem);
-      const startedAt = this.#findStart(problem, own, active, now) ?? now;
+      const startedAt = Math.min(
+        this.#findStart(problem, own, active, now) ?? now,
+        now - (problem.measured?.seconds ?? 0),
+      );
       failing.set(key, {
         problem,
         phase: 'failing',
@@ -120,8 +129,9 @@ export class AlertTracker {
   ): TimerStage {
     if (active?.stage === 'firing') return 'firing';
     if (problem.deferredUntil !== undefined) return 'deferred';
-    const isDue = now - startedAt >= problem.forSeconds;
-    return isDue || this.#takesOver(problem, now) ? 'firing' : 'pending';
+    return isDue(problem, now - startedAt) || this.#takesOver(problem, now)
+      ? 'firing'
+      : 'pending';
   }
 
   /** Whether a problem with its default delay replaces an alert that has just been firing. */
@@ -148,7 +158,7 @@ export class AlertTracker {
         Array.from(failing.values(), ({ problem }) => getProblemKey(problem)),
       );
       if (failingKeys.has(getProblemKey(timer.problem))) return 'replaced';
-      if (!isUnknown(timer.problem)) return 'passed';
+      if (!isUnknown(timer.problem) && !isHeldByProblem(timer, now)) return 'passed';
       return isActive(timer) ? 'held' : 'replaced';
     };
     const held: AlertTimer[] = [];
@@ -172,7 +182,7 @@ export class AlertTracker {
 
   /**
    * Saves the faults that have not passed. A restart must not bring back those that have.
-   * `changed` are the timers whose check has just passed, or failed again.
+   * `changed` are the timers whose check has just passed or failed again, or has just been measured.
    */
   #save(changed: readonly AlertTimer[], now: number): void {
     this.#store?.save(
@@ -187,6 +197,10 @@ export class AlertTracker {
     );
   }
 }
+
+/** Whether a timer, as saved at its last failure, would continue after a restart. */
+const wasRestorable = ({ startedAt, lastFailedAt }: AlertTimer): boolean =>
+  isOldEnoughToRestore(Math.round(lastFailedAt - startedAt));
 
 /**
  * Returns the key of a problem's alert timer. It includes the alert delay, so time spent

@@ -19,6 +19,10 @@ export interface Problem {
    * the alert does not start firing.
    */
   readonly deferredUntil?: number | undefined;
+  /** The duration that the check has added up itself, for a fault that comes and goes. */
+  readonly measured?: MeasuredDuration | undefined;
+  /** For this long, a passing check does not prove that the fault is over. A firing alert is held. */
+  readonly holdSeconds?: number | undefined;
   /** The problem that reports the offline node from which this one follows. */
   readonly causedBy?: Problem | undefined;
   /**
@@ -59,6 +63,13 @@ export interface Problem {
   readonly legacyAbout?: string | undefined;
 }
 
+/** For how long a fault that comes and goes has been present. It counts towards the alert delay. */
+export interface MeasuredDuration {
+  readonly seconds: number;
+  /** The fault is absent now. Only `seconds` can complete the delay then, and not the timer. */
+  readonly hasPaused: boolean;
+}
+
 /**
  * The fields that are specific to one failure of a health check, such as its cause and the
  * suggested command. Some replace defaults from the check's definition.
@@ -71,6 +82,8 @@ export interface ProblemCauseCommandAndOptions
   readonly blocksRebootOf?: Problem['blocksRebootOf'] | undefined;
   readonly inhibitsNothing?: Problem['inhibitsNothing'];
   readonly followsFromQuorumLoss?: Problem['followsFromQuorumLoss'];
+  readonly measured?: Problem['measured'];
+  readonly holdSeconds?: Problem['holdSeconds'];
   /**
    * How long this problem must last before its alert fires, instead of the check's default.
    * Infinity makes the problem informational.

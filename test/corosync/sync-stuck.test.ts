@@ -1,7 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { TokenWaitTracker } from '../../exporter/collectors/links/token-wait.ts';
-import { TotemTimeoutTracker } from '../../exporter/collectors/links/totem-timeouts.ts';
-import { MembershipTracker } from '../../exporter/corosync/membership.ts';
+import { parseTokenAgeMs } from '../../exporter/corosync/progress/announcements.ts';
+import { TokenWaitTracker } from '../../exporter/corosync/progress/token-wait.ts';
 import type { CorosyncState } from '../../exporter/corosync/state.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { describeQuorum } from '../../exporter/status/summary.ts';
@@ -28,7 +27,9 @@ test.each([
   ['a first read of a stuck Corosync', [280], true],
 ])('after %s, with the ages %j, the token is overdue: %s', (_, ages, isOverdue) => {
   const tracker = new TokenWaitTracker();
-  const results = ages.map((age) => tracker.update(Math.round(1000 * age), 132_000));
+  const results = ages.map((age) =>
+    tracker.update(parseTokenAgeMs(Math.round(1000 * age)), 132_000),
+  );
   expect(results.at(-1)).toBe(isOverdue);
 });
 
@@ -46,17 +47,28 @@ test("a Corosync is stuck while its token's age far exceeds its own timeouts", a
   expect(await listChecksAtTokenAge(0)).toEqual([]);
 });
 
+test('repeated stats.clear makes no token overdue, even if every read finds a high age', async () => {
+  await listChecksAtTokenAge(0);
+  for (const uptimeSeconds of [86_400, 86_415, 86_430]) {
+    corosync.setStats({ 'stats.srp.time_since_token_last_received': 20 });
+    expect(await listChecksAtTokenAge(uptimeSeconds)).toEqual([]);
+  }
+});
+
 test('a node without quorum keeps that alert if its token is overdue', async () => {
   corosync.join([1]);
   await listChecksAtTokenAge(100);
   expect(await listChecksAtTokenAge(200)).toEqual(['CorosyncNodeWithoutQuorum']);
 });
 
+/** Like Corosync, this announces only the counts that have changed, and the gather count first. */
 async function readAtCounts(operational: number, gather: number) {
-  corosync.setStats({
-    'stats.srp.operational_entered': BigInt(operational),
-    'stats.srp.gather_entered': BigInt(gather),
-  });
+  for (const [key, count] of [
+    ['stats.srp.gather_entered', gather],
+    ['stats.srp.operational_entered', operational],
+  ])
+    if (corosync.statistics.get(key) !== BigInt(count))
+      corosync.setStats({ [key]: BigInt(count) });
   await pass(2);
   return read();
 }
@@ -70,10 +82,11 @@ test.each([
   ['a change that has finished', '2/2 2/3 3/4', false],
   ['a whole change between two reads', '2/2 3/4 3/4', false],
   ['stats.clear', '2/2 0/0 0/0', false],
+  ['stats.clear right after a change', '0/0 0/1 0/0', false],
   ['a lost token after stats.clear', '2/2 0/0 0/1', true],
   [
     'stats.clear and a change that restores the count',
-    '1/1 1/2 1/2 1/2 1/2 1/2',
+    '1/1 1/2 1/2 1/2 1/2 1/2 1/2',
     false,
   ],
 ])('after %s, with the counts %s, the check fails: %s', async (_, reads, fails) => {
@@ -108,7 +121,7 @@ test('a node without quorum keeps that alert while Totem gathers', async () => {
 
 /**
  * Whether the alert fires in the end. Each character is a read, 5 s after the last: `w` is a wait,
- * `t` an overdue token, and `?` an unknown result. `W` is a wait after a timeout of Totem.
+ * `t` an overdue token, and `?` an unknown result.
  */
 function fires(reads: string, evidence: Partial<CorosyncState> = {}): boolean {
   const tracker = new AlertTracker();
@@ -118,8 +131,7 @@ function fires(reads: string, evidence: Partial<CorosyncState> = {}): boolean {
       {
         ...buildCluster(),
         ...evidence,
-        ...(each === 'W' && { hasRecentTotemTimeout: true }),
-        syncing: each === 'w' || each === 'W',
+        syncing: each === 'w',
         isTokenOverdue: each === 't',
       },
       'CorosyncSyncStuck',
@@ -137,153 +149,17 @@ test('one long wait fires the alert, and separate short ones do not add up', () 
   expect(fires('ttw.....t')).toBe(false);
 });
 
-const UNTROUBLED = { hasRecentTotemTimeout: false, hasRecentBlockingChange: false };
-
-test.each([
-  { hasRecentTotemTimeout: true },
-  { hasRecentBlockingChange: true },
-  { hasRecentTotemTimeout: undefined },
-  { hasRecentBlockingChange: undefined },
-])('with %o, changes that recur within half a minute add up', (evidence) => {
-  expect(fires('.....w'.repeat(4), { ...UNTROUBLED, ...evidence })).toBe(true);
-  expect(fires('......w'.repeat(10), { ...UNTROUBLED, ...evidence })).toBe(false);
+test('without the blocked time, changes that recur within half a minute add up', () => {
+  expect(fires('.....w'.repeat(4), { measuresBlockedTime: false })).toBe(true);
+  expect(fires('......w'.repeat(10), { measuresBlockedTime: false })).toBe(false);
 });
 
-test('the short changes of a rolling restart do not add up, but one long change fires', () => {
-  expect(fires('...w'.repeat(20), UNTROUBLED)).toBe(false);
-  expect(fires('w'.repeat(19), UNTROUBLED)).toBe(true);
-  expect(fires(`${'w'.repeat(19)}...w`, UNTROUBLED)).toBe(true);
+test('with the blocked time, short changes do not add up, but one long change fires', () => {
+  const measured = { measuresBlockedTime: true };
+  expect(fires('...w'.repeat(20), measured)).toBe(false);
+  expect(fires('w'.repeat(19), measured)).toBe(true);
+  expect(fires(`${'w'.repeat(19)}...w`, measured)).toBe(true);
 });
-
-test('the change before the first timeout that a node counts is part of the fault', () => {
-  expect(fires('w.....W.....W.....W', UNTROUBLED)).toBe(true);
-});
-
-test.each([
-  'operational_token_lost',
-  'gather_token_lost',
-  'commit_token_lost',
-  'recovery_token_lost',
-  'consensus_timeouts',
-])('an increase of %s is a recent timeout for three minutes', async (name) => {
-  const readAfter = async (seconds: number) => {
-    await pass(seconds);
-    return (await read()).hasRecentTotemTimeout;
-  };
-  expect(await readAfter(2)).toBe(false);
-  corosync.setStats({ [`stats.srp.${name}`]: 1n });
-  expect(await readAfter(2)).toBe(true);
-  expect(await readAfter(170)).toBe(true);
-  expect(await readAfter(12)).toBe(false);
-});
-
-// The reads are 200 s apart, and `R` is a restart of Corosync.
-test.each([
-  ['a first read of earlier timeouts', '4', true],
-  ['old timeouts', '4 4', false],
-  ['stats.clear', '4 0', false],
-  ['a timeout after stats.clear', '4 1', true],
-  ['a clean restart', '4 R 0', false],
-  ['as many timeouts after a restart', '4 R 4', true],
-])('after %s, with the sums %s, a timeout is recent: %s', (_, reads, isRecent) => {
-  const tracker = new TotemTimeoutTracker();
-  for (const each of reads.split(' ')) {
-    vi.advanceTimersByTime(200_000);
-    if (each === 'R') tracker.reset();
-    else tracker.update(Number(each));
-  }
-  expect(tracker.hasRecentTimeout).toBe(isRecent);
-});
-
-test('timeouts from before the first read count for a minute, which is less than the delay', () => {
-  const tracker = new TotemTimeoutTracker();
-  tracker.reset();
-  const readAfter = (seconds: number) => {
-    vi.advanceTimersByTime(1000 * seconds);
-    tracker.update(4);
-    return tracker.hasRecentTimeout;
-  };
-  expect([0, 59, 1].map(readAfter)).toEqual([true, true, false]);
-});
-
-test('counters that cannot be read do not prove that there was no timeout', () => {
-  const tracker = new TotemTimeoutTracker();
-  expect(tracker.hasRecentTimeout).toBeUndefined();
-  tracker.update(0);
-  vi.advanceTimersByTime(61_000);
-  expect(tracker.hasRecentTimeout).toBeUndefined();
-});
-
-test('a synchronization of over five seconds is recent for three minutes', () => {
-  const tracker = new MembershipTracker({ enter() {} }, () => {});
-  const synchronize = (seq: bigint, seconds: number) => {
-    const ring = { ringId: { nodeid: 1, seq }, members: [1, 2] };
-    tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
-    vi.advanceTimersByTime(1000 * seconds);
-    tracker.handle({ kind: 'quorum', ...ring, quorate: true });
-    return tracker.hasRecentBlockingChange;
-  };
-  expect(tracker.hasRecentBlockingChange).toBeUndefined();
-  expect(synchronize(1n, 0)).toBe(false);
-  expect(synchronize(2n, 5)).toBe(false);
-  vi.advanceTimersByTime(10_000);
-  expect(synchronize(3n, 6)).toBe(true);
-  vi.advanceTimersByTime(170_000);
-  expect(synchronize(4n, 1)).toBe(true);
-  vi.advanceTimersByTime(10_000);
-  expect(synchronize(5n, 1)).toBe(false);
-  expect(synchronize(6n, 600)).toBe(true);
-  vi.advanceTimersByTime(180_000);
-  expect(synchronize(7n, 1)).toBe(false);
-});
-
-test('a crash with a return within the token timeout is recent for three minutes, and a clean restart is not', () => {
-  const tracker = new MembershipTracker({ enter() {} }, () => {});
-  let seq = 0n;
-  const change = (members: number[], joined: number[], left: number[]) => {
-    seq += 4n;
-    const ring = { ringId: { nodeid: 1, seq }, members };
-    tracker.handle({ kind: 'nodelist', ...ring, joined, left });
-    tracker.handle({ kind: 'quorum', ...ring, quorate: true });
-    return tracker.hasRecentBlockingChange;
-  };
-  expect(change([1, 2, 3], [], [])).toBe(false);
-  expect(change([1, 2], [], [3])).toBe(false);
-  // One node returns while the next one stops.
-  expect(change([1, 3], [3], [2])).toBe(false);
-  expect(change([1, 2, 3], [2], [])).toBe(false);
-  expect(change([1, 2, 3], [3], [3])).toBe(true);
-  vi.advanceTimersByTime(179_000);
-  expect(tracker.hasRecentBlockingChange).toBe(true);
-  vi.advanceTimersByTime(1000);
-  expect(tracker.hasRecentBlockingChange).toBe(false);
-});
-
-test.each([
-  [2, 4, 1, true],
-  [4, 2, 4, true],
-  [9, 1, 1, true],
-  [20, 1, 4, true],
-  [2, 5, 6, true],
-  [20, 3, 8, true],
-  [2, 3, 5, false],
-  [20, 2, 6, false],
-  [20, 5, 15, false],
-])(
-  '%d synchronizations of %d s with pauses of %d s count as a long one: %s',
-  (count, seconds, pauseSeconds, isLong) => {
-    const tracker = new MembershipTracker({ enter() {} }, () => {});
-    // The exporter does not see the first ring's synchronization.
-    for (let seq = 0n; seq <= count; seq++) {
-      const ring = { ringId: { nodeid: 1, seq }, members: [1, 2] };
-      tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
-      vi.advanceTimersByTime(1000 * seconds);
-      tracker.handle({ kind: 'quorum', ...ring, quorate: true });
-      vi.advanceTimersByTime(1000 * pauseSeconds);
-    }
-    expect(tracker.hasRecentBlockingChange).toBe(isLong);
-  },
-);
 
 test('an alert that has fired resumes after a short recovery', () => {
   expect(fires(`${'w'.repeat(20)}..........w`)).toBe(true);

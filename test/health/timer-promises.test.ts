@@ -9,7 +9,9 @@ import { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
+import { findProblems } from '../corosync/find-problems.ts';
 import { scaleRuns } from '../support/quick-run.ts';
+import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // Each write ends before the next read, and has the time of the fake clock.
@@ -319,5 +321,48 @@ describe('after a restart of the exporter', () => {
     await run.keep('pass', Math.round(run.share ** 3 * 90));
     run.exporter.restart(run.nextGap());
     await expectWholeDelay(run);
+  });
+});
+
+describe('CorosyncSyncStuck, if the exporter restarts right after the blocked time has reached 90 s', () => {
+  /** Reads after 15 s. Corosync has been blocked for 80 % of `faultSeconds`. */
+  function readBlocked(exporter: Exporter, syncing: boolean, faultSeconds: number) {
+    const recentBlockedTime = {
+      seconds: 0.8 * faultSeconds,
+      unobservedSeconds: Math.max(0, 180 - uptimeSeconds - 15),
+    };
+    const state = {
+      ...buildCluster(),
+      syncing,
+      recentBlockedTime,
+      measuresBlockedTime: true,
+    };
+    const [problem] = findProblems(state, 'CorosyncSyncStuck');
+    const anyResult = findProblems({ ...state, syncing: true }, 'CorosyncSyncStuck')[0];
+    return exporter.read(problem ?? anyResult, problem ? 'fail' : 'pass', 15);
+  }
+
+  async function restartAfterPage() {
+    const exporter = new Exporter();
+    // This read saves an empty file, and the next regular save is 30 s later.
+    await readBlocked(exporter, false, 0);
+    await readBlocked(exporter, false, 0);
+    expect(await readBlocked(exporter, false, 115)).toBe('firing');
+    exporter.restart(2);
+    return exporter;
+  }
+
+  test('fires from the next change on, although the other reads pass', async () => {
+    const exporter = await restartAfterPage();
+    for (let read = 1; read <= 12; read++)
+      expect(await readBlocked(exporter, read % 4 === 1, 15 * read)).toBe('firing');
+  });
+
+  test('ends once the new exporter has seen 90 s without a block', async () => {
+    const exporter = await restartAfterPage();
+    const states = [];
+    for (let read = 1; read <= 8; read++)
+      states.push(await readBlocked(exporter, read === 1, 15));
+    expect(states).toEqual([...Array(6).fill('firing'), 'none', 'none']);
   });
 });

@@ -22,6 +22,12 @@ export const corosyncDaemonMetrics: readonly MetricDefinition<CorosyncState>[] =
     read: ({ up, syncing }) => (up ? syncing : undefined),
   },
   {
+    name: 'corosync_blocked_seconds_total',
+    type: 'counter',
+    help: 'Seconds in which the local Corosync waited for the token for over half of its timeout, formed a membership, or synchronized; no second counts twice.',
+    read: ({ blockedSeconds }) => blockedSeconds,
+  },
+  {
     name: 'corosync_state_dir_writable',
     type: 'gauge',
     help: '1 if Corosync can write to its state directory, else 0, in which case it exits at the next membership change.',

@@ -1,6 +1,3 @@
-/** Older releases store the token's arrival in 32 bits, so the age jumps after 49 days of uptime. */
-const TOKEN_CLOCK_RANGE_MS = 2 ** 32;
-
 /**
  * Decides from `stats.srp.time_since_token_last_received` whether the token is overdue.
  *
@@ -19,8 +16,7 @@ export class TokenWaitTracker {
    * Takes the age that Corosync reports, and returns whether the token is overdue. `changeMs`
    * is the token timeout plus the consensus timeout.
    */
-  update(reportedAgeMs: number, changeMs: number): boolean {
-    const ageMs = reportedAgeMs % TOKEN_CLOCK_RANGE_MS;
+  update(ageMs: number, changeMs: number): boolean {
     this.#firstLateAgeMs =
       ageMs > changeMs ? Math.min(this.#firstLateAgeMs, ageMs) : Infinity;
     return ageMs - Math.max(this.#firstLateAgeMs, changeMs) > changeMs;

@@ -1,0 +1,102 @@
+import { TICK_MS } from './announcements.ts';
+
+/** The period in which `CorosyncSyncStuck` adds up the blocked time. */
+const LOOKBACK_MS = 180_000;
+
+/** The blocked time of the last three minutes, in seconds. */
+export interface RecentBlockedTime {
+  /** It omits the time in which the node had no quorum, or Corosync did not respond. */
+  readonly seconds: number;
+  /** The part of the three minutes that lies before the exporter's start. */
+  readonly unobservedSeconds: number;
+}
+
+/** A period in which Corosync was blocked. */
+interface BlockedPeriod {
+  readonly durationMs: number;
+  /** When the exporter learned of its end, on the monotonic clock. */
+  readonly notedAt: number;
+  /** The number of ticks up to its end. */
+  readonly tickCount: number;
+}
+
+/**
+ * Adds up the time in which Corosync was blocked, and counts no moment twice.
+ *
+ * The time comes from two clocks. Totem's state arrives in ticks, which have no date and can be
+ * queued for long. A synchronization is timed by the exporter, as it happens.
+ */
+export class BlockedTimeMeter {
+  readonly #startedAt = performance.now();
+  readonly #isServing: () => boolean;
+  #totalMs = 0;
+  #tickCount = 0;
+  /**
+   * The time from the end of the last counted period to the last tick. It is negative if a
+   * synchronization has used up a part of the next tick.
+   */
+  #uncountedMs = 0;
+  /** The periods that `recent` can still need, oldest first. */
+  readonly #periods: BlockedPeriod[] = [];
+
+  /** `isServing` says whether the node has quorum, and Corosync responds. */
+  constructor(isServing: () => boolean) {
+    this.#isServing = isServing;
+  }
+
+  /** The blocked time since the exporter started. */
+  get totalSeconds(): number {
+    return Math.round(this.#totalMs) / 1000;
+  }
+
+  get recent(): RecentBlockedTime {
+    let recentMs = 0;
+    for (const period of this.#periods)
+      recentMs += Math.min(period.durationMs, this.#getTimeLeftMs(period));
+    const observedMs = performance.now() - this.#startedAt;
+    return {
+      seconds: Math.round(recentMs) / 1000,
+      unobservedSeconds: Math.max(0, LOOKBACK_MS - observedMs) / 1000,
+    };
+  }
+
+  /** Takes a tick, up to which Totem has been blocked for `blockedMs`. Earlier ticks can overlap that. */
+  addTick(blockedMs: number): void {
+    this.#tickCount += 1;
+    this.#uncountedMs += TICK_MS;
+    if (blockedMs === 0) return;
+    this.#count(Math.min(blockedMs, this.#uncountedMs));
+    this.#uncountedMs = 0;
+  }
+
+  /** Takes a part of a synchronization that ends now. All earlier ticks must have been added. */
+  addSync(durationMs: number): void {
+    // Ticks are missing while the token's age does not change, so no more than one can be used up.
+    this.#uncountedMs = Math.max(-TICK_MS, Math.min(0, this.#uncountedMs) - durationMs);
+    this.#count(durationMs);
+  }
+
+  #count(durationMs: number): void {
+    this.#totalMs += durationMs;
+    if (!this.#isServing()) return;
+    const periods = this.#periods;
+    while (periods[0] && this.#getTimeLeftMs(periods[0]) === 0) periods.shift();
+    periods.push({
+      durationMs,
+      notedAt: performance.now(),
+      tickCount: this.#tickCount,
+    });
+  }
+
+  /**
+   * Returns how long the end of a period stays within the last three minutes. Both clocks can only
+   * understate its age: its tick can have been queued, and later ticks can be missing.
+   */
+  #getTimeLeftMs({ notedAt, tickCount }: BlockedPeriod): number {
+    const ageMs = Math.max(
+      performance.now() - notedAt,
+      (this.#tickCount - tickCount) * TICK_MS,
+    );
+    return Math.max(0, LOOKBACK_MS - ageMs);
+  }
+}

@@ -1,0 +1,145 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CmapEvent } from '../../../src/index.ts';
+import { getFailureDetectionSeconds } from '../config.ts';
+import type { CorosyncSession } from '../session.ts';
+import type { CorosyncState } from '../state.ts';
+import type { TrackedCorosyncState } from '../tracked-state.ts';
+import { BlockedTimeMeter } from './blocked-time.ts';
+import { TokenWaitTracker } from './token-wait.ts';
+import { TotemStateTracker, type TotemTimeouts } from './totem-state.ts';
+
+/** How often the flag of a running synchronization is read from shared memory. */
+const SYNC_SAMPLE_INTERVAL_MS = 100;
+/** After a longer time between two samples, the exporter itself was not running. */
+const MAX_SYNC_SAMPLE_MS = 2_000;
+/** If the token rests for a larger share of its timeout, an idle ring looks blocked. */
+const MAX_TOKEN_HOLD_SHARE = 0.4;
+
+/** The part of a snapshot that says whether Corosync makes progress. */
+export type ProgressSnapshot = Pick<
+  CorosyncState,
+  | 'isGathering'
+  | 'isTokenOverdue'
+  | 'blockedSeconds'
+  | 'recentBlockedTime'
+  | 'measuresBlockedTime'
+>;
+
+/**
+ * Learns from Corosync's announcements whether it blocks its clients, and for how long it has.
+ * See docs/design/blocked-time.md.
+ */
+export class TotemProgressReader {
+  readonly #session: CorosyncSession;
+  readonly #tracked: TrackedCorosyncState;
+  readonly #meter: BlockedTimeMeter;
+  readonly #tokenWait = new TokenWaitTracker();
+  /** Undefined until Corosync has reported the token's age on the current connection. */
+  #totem: TotemStateTracker | undefined;
+  #isTimingSync = false;
+  #measuresBlockedTime = false;
+
+  constructor(session: CorosyncSession, tracked: TrackedCorosyncState) {
+    this.#session = session;
+    this.#tracked = tracked;
+    this.#meter = new BlockedTimeMeter(
+      () => tracked.membership.quorum.quorate !== false && !tracked.liveness.outage,
+    );
+    session.subscribe({
+      onProgressConnected: (tokenAgeMs) => {
+        this.#totem =
+          tokenAgeMs === undefined ? undefined : new TotemStateTracker(tokenAgeMs);
+      },
+      onProgress: (event) => this.#handleAnnouncement(event),
+      onQuorumEvent: () => this.noticeSync(),
+      // Before 3.1.0, Corosync notifies only its CPG clients during a synchronization.
+      onPeerGroupEvent: () => this.noticeSync(),
+    });
+  }
+
+  /** Begins to time a synchronization, if one is running. */
+  noticeSync(): void {
+    if (this.#isTimingSync || !this.#isSyncing) return;
+    this.#isTimingSync = true;
+    void this.#timeSync().finally(() => {
+      this.#isTimingSync = false;
+    });
+  }
+
+  /** Returns the values for a read. The queued announcements must have been drained. */
+  getSnapshot({
+    up,
+    syncing,
+  }: Pick<CorosyncState, 'up' | 'syncing'>): ProgressSnapshot {
+    const isStable = up && !syncing;
+    const canMeasure = this.#canMeasure;
+    // The connection to a restarted Corosync has to wait until no change is in progress.
+    if (isStable || canMeasure) this.#measuresBlockedTime = canMeasure;
+    const totem = isStable && this.#isCurrent ? this.#totem : undefined;
+    const timeouts = this.#timeouts;
+    return {
+      blockedSeconds: up && canMeasure ? this.#meter.totalSeconds : undefined,
+      recentBlockedTime: this.#meter.recent,
+      measuresBlockedTime: this.#measuresBlockedTime,
+      isGathering: timeouts && totem?.isGathering(timeouts),
+      isTokenOverdue: totem && this.#updateTokenWait(),
+    };
+  }
+
+  #handleAnnouncement(event: CmapEvent): void {
+    const blockedMs = this.#totem?.handle(event, this.#timeouts);
+    if (blockedMs === undefined) return;
+    this.#updateTokenWait();
+    if (this.#canMeasure) this.#meter.addTick(blockedMs);
+  }
+
+  /** Returns whether the token is overdue at its last known age. */
+  #updateTokenWait(): boolean | undefined {
+    const timeouts = this.#timeouts;
+    if (!this.#totem || !timeouts) return undefined;
+    return this.#tokenWait.update(this.#totem.tokenAgeMs, timeouts.changeMs);
+  }
+
+  /** The events would time a synchronization only to a second, because the poll loop pauses. */
+  async #timeSync(): Promise<void> {
+    while (this.#isSyncing) {
+      const sampledAt = performance.now();
+      await sleep(SYNC_SAMPLE_INTERVAL_MS);
+      this.#session.progress.drain();
+      this.#meter.addSync(Math.min(performance.now() - sampledAt, MAX_SYNC_SAMPLE_MS));
+    }
+  }
+
+  /** A frozen Corosync leaves its flag set. */
+  get #isSyncing(): boolean {
+    return (
+      this.#session.isHoldingRequests &&
+      !this.#tracked.liveness.outage &&
+      this.#canMeasure
+    );
+  }
+
+  get #isCurrent(): boolean {
+    const { connected, hasDispatchFailed } = this.#session.progress;
+    return connected && !hasDispatchFailed;
+  }
+
+  get #canMeasure(): boolean {
+    const { tokenTimeoutSeconds, tokenHoldSeconds = 0 } =
+      this.#tracked.config.value ?? {};
+    return (
+      this.#isCurrent &&
+      this.#totem !== undefined &&
+      tokenTimeoutSeconds !== undefined &&
+      tokenHoldSeconds <= MAX_TOKEN_HOLD_SHARE * tokenTimeoutSeconds
+    );
+  }
+
+  get #timeouts(): TotemTimeouts | undefined {
+    const configuration = this.#tracked.config.value;
+    const tokenSeconds = configuration?.tokenTimeoutSeconds;
+    const changeSeconds = getFailureDetectionSeconds({ configuration });
+    if (tokenSeconds === undefined || changeSeconds === undefined) return undefined;
+    return { tokenMs: 1000 * tokenSeconds, changeMs: 1000 * changeSeconds };
+  }
+}
