@@ -33,6 +33,7 @@ import {
   countEvents,
   countFirstEvents,
   readRange,
+  readShareOfTime,
   readStep,
   selectRisen,
   selectRisenInRange,
@@ -386,6 +387,22 @@ export const clusterDashboard = createDashboard(
   ],
   {
     Network: [
+      createPanel({
+        id: 29,
+        type: 'timeseries',
+        title: 'Blocked share of the time',
+        description:
+          'The share of three minutes in which Corosync waited long for the token, formed a membership, or synchronized. With quorum, CorosyncSyncStuck fires at 50 %. A longer step can show its average instead, so zoom in on a peak. This needs Corosync 3 and version 1.4.0 of the exporter.',
+        queries: {
+          '{{instance}}': describeQuery(
+            'the share of the time in which Corosync was blocked',
+            readShareOfTime(selectInCluster('corosync_blocked_seconds_total')),
+          ),
+        },
+        width: 24,
+        height: 7,
+        unit: 'percentunit',
+      }),
       createPanel({
         type: 'state-timeline',
         title: 'Partition of each node',

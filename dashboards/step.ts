@@ -108,3 +108,21 @@ export function countFirstEvents(counter: string, startTime: string): string {
     ),
   )}`;
 }
+
+/**
+ * Returns the share of the time that a counter of seconds has counted: in the last three minutes
+ * of a step, or in the whole step if that is more. A subquery could find the worst three minutes,
+ * but would exceed the limits of VictoriaMetrics in a long time range.
+ */
+export function readShareOfTime(counter: string): string {
+  const wholeStep = `${nest(countEvents(counter))} / scalar(clamp_min(vector($__interval_ms / 1000), 180))`;
+  return `max without (period) ${nest(
+    joinAlternatives(
+      ['The last three minutes.', `rate(${counter}[3m] offset -$__interval)`],
+      [
+        'The whole step, which counts as three minutes if it is shorter.',
+        `label_replace(${wholeStep}, "period", "step", "", "")`,
+      ],
+    ),
+  )}`;
+}

@@ -55,6 +55,7 @@ function* listCorosyncSeries(
     corosync_totem_retransmits_total: 900,
     corosync_totem_consensus_timeouts_total: 0,
     corosync_scheduling_pauses_total: 0,
+    corosync_blocked_seconds_total: 12,
     process_resident_memory_bytes: 2 ** 26,
     process_start_time_seconds: 1,
   };

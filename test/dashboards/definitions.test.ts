@@ -40,6 +40,7 @@ test('VictoriaMetrics accepts the length of every query, with names of 63 charac
   for (const { title, expr } of queries) {
     const query = expr
       .replaceAll(/\$(cluster|job)/g, 'x'.repeat(63))
+      .replaceAll('$__interval_ms', '21600000')
       .replaceAll('$__interval', '21600s')
       .replaceAll('$__range', '31536000s');
     expect(Buffer.byteLength(query), title).toBeLessThan(MAX_QUERY_BYTES);

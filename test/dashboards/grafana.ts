@@ -140,6 +140,7 @@ export async function queryPanel(
       .replaceAll('$cluster', cluster)
       .replaceAll('$job', 'corosync')
       .replaceAll('$__range', `${toSeconds - fromSeconds}s`)
+      .replaceAll('$__interval_ms', `${1000 * steps.step}`)
       .replaceAll('$__interval', `${steps.step}s`)
       .replaceAll('$__rate_interval', `${Math.max(240, steps.step + 60)}s`);
     const results = await server.query(

@@ -122,6 +122,19 @@ const ROLLING_RESTART_MARKS: readonly string[] = [
 const NEW_REPRESENTATIVE = /^Partition \/ node[23]: (2|down or unreachable)$/;
 const RESTARTED_NODE = /: (Corosync is down|down or unreachable)$/;
 
+export const BLOCKED_NODE: Incident = {
+  name: 'a node that is blocked for 60 % of six minutes',
+  // The share covers the last three minutes.
+  seconds: 360 + 180,
+  changes: [
+    {
+      ...count('^node1 .*blocked_seconds'),
+      apply: (value = 0, elapsedSeconds) => value + 0.6 * Math.min(elapsedSeconds, 360),
+    },
+  ],
+  shows: ['Blocked share / node1: above 0'],
+};
+
 export const INCIDENTS: readonly Incident[] = [
   {
     name: 'a loss of quorum for 8 s',
@@ -242,6 +255,7 @@ export const INCIDENTS: readonly Incident[] = [
     shows: ['Network trouble / node1: retransmits: 800'],
     mayShow: [/node1: retransmits: 2$/],
   },
+  BLOCKED_NODE,
   {
     name: 'short faults of the network and the daemons',
     seconds: 60,

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type ClusterModel, delayChanges, modelScrapes } from './cluster-model.ts';
 import { loadGrafana, parsePanels, queryPanel, readDashboard } from './grafana.ts';
 import {
+  BLOCKED_NODE,
   failScrapes,
   INCIDENTS,
   type Incident,
@@ -32,7 +33,7 @@ const HEALTHY: readonly RegExp[] = [
   /: (has quorum|yes|up|online)$/,
   /^(Member history|Votes) \/ node.: 3$|needed: 2$/,
   /^(Latency|Partition|Daemons).*: 1$/,
-  /^(Packet loss|Network trouble|Scheduling pauses).*: 0$/,
+  /^(Blocked share|Packet loss|Network trouble|Scheduling pauses).*: 0$/,
   /^MTU.*: 1397$|^Memory.*: 64$|^Token.*: (250|3|7)$/,
   /^Placement \/ (ping: 3 nodes|(?!ping)\w+: node1)$/,
 ];
@@ -98,7 +99,12 @@ function listMistakes(
   startSeconds: number,
   scrapeSeconds: number,
 ): string[] {
-  const texts = [...new Set(marks.map(({ text }) => text))];
+  // The blocked share is an average, which depends on the step.
+  const texts = [
+    ...new Set(
+      marks.map(({ text }) => text.replace(/^(Blocked share.*: ).*/, '$1above 0')),
+    ),
+  ];
   const isTrue = (text: string) =>
     shows.includes(text) || mayShow.some((pattern) => pattern.test(text));
   const isMisplaced = ({ fromSeconds, toSeconds }: Mark) =>
@@ -145,6 +151,25 @@ describe.each(['prometheus', 'victoria-metrics'] as const)('with %s', (program) 
       { program },
     ),
   );
+
+  test('the blocked share of the last hour has its true height', () =>
+    withQueryServer(
+      async (server) => {
+        const model: ClusterModel = {
+          cluster: 'lab',
+          nodes: 3,
+          manager: 'pacemaker',
+          services: SERVICES,
+          scrapeSeconds: 60,
+          changes: delayChanges(BLOCKED_NODE.changes, 600),
+        };
+        await server.write(modelScrapes(model, FIRST_SCRAPE_SECONDS, NOW_SECONDS));
+        const marks = await listMarks(server, 'lab', 3600);
+        const shares = marks.map(({ text }) => Number(text.split(': ')[1]));
+        expect(Math.max(...shares)).toBe(60);
+      },
+      { program },
+    ));
 });
 
 test.each(panels)(
