@@ -11,7 +11,7 @@ import {
   restartExporters,
   startExporters,
 } from './actions.ts';
-import { blockedByPacketLoss } from './blocked-cluster.ts';
+import { blockedByCrashLoop, blockedByPacketLoss } from './blocked-cluster.ts';
 import type { Fault } from './fault.ts';
 import { rollingRestartWithQdevice } from './rolling-restart.ts';
 
@@ -228,6 +228,8 @@ export const corosyncFaults = {
     qdevice: true,
     requiredAlerts: ['CorosyncSyncStuck node1'],
     firesWithinSeconds: 120,
+    // The check fails until less than 90 s of the last three minutes were blocked.
+    resolvesWithinSeconds: 90 + 90,
     async inject({ lab, exporters, qdevices }) {
       await exporters[1]?.stop('SIGKILL');
       await lab.node(2).kill();
@@ -243,6 +245,7 @@ export const corosyncFaults = {
     },
   },
   blockedByPacketLoss,
+  blockedByCrashLoop,
   rollingRestartWithQdevice,
   linkDown: {
     name: 'one of two links of a node is down',
