@@ -214,3 +214,20 @@ test('a healthy ring, stats.clear and a freeze of Corosync count nothing', () =>
       },
     ),
   ));
+
+test('a tick that contains a synchronization and a gather counts once', () => {
+  const meter = new BlockedTimeMeter(() => true);
+  meter.addTick(0);
+  for (let tick = 0; tick < 10; tick++) {
+    meter.addSync(800);
+    meter.addTick(TICK_MS);
+  }
+  expect(meter.totalSeconds).toBe(15);
+});
+
+test('a wait after a synchronization without ticks loses at most one tick', () => {
+  const meter = new BlockedTimeMeter(() => true);
+  for (let sample = 0; sample < 100; sample++) meter.addSync(100);
+  for (let tick = 1; tick <= 4; tick++) meter.addTick(tick * TICK_MS);
+  expect(meter.totalSeconds).toBe(10 + 4.5);
+});
