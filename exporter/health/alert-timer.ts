@@ -12,6 +12,8 @@ const FLAP_WINDOW_SECONDS = 90;
  * evaluated, or is inhibited by another one.
  */
 const MAX_HOLD_SECONDS = 300;
+/** After a longer pause, a measured fault is taken to be over, although its check still fails. */
+const MAX_PAUSE_SECONDS = 30;
 /** The reboot lock expires on the monotonic clock, which can drift from its displayed time. */
 const DEFERRAL_TOLERANCE_MS = 5_000;
 
@@ -62,7 +64,11 @@ export const isDue = (
   timerSeconds: number,
 ): boolean =>
   (measured?.seconds ?? 0) >= forSeconds ||
-  (!measured?.hasPaused && timerSeconds >= forSeconds);
+  (!measured?.pauseSeconds && timerSeconds >= forSeconds);
+
+/** Whether a problem only reports the measured duration of a fault that is over. */
+export const isOver = ({ measured }: Problem): boolean =>
+  (measured?.pauseSeconds ?? 0) > MAX_PAUSE_SECONDS;
 
 /** Whether a passing check is too early to end a timer's alert. */
 export const isHeldByProblem = (
@@ -82,13 +88,14 @@ export const isDiscardedOnEntering = (
  * a recovery may have been, because it has the newer evidence.
  */
 export const isContinuedBy = (
-  { phase, stage, lastActiveAt }: AlertTimer,
+  { problem, phase, stage, lastActiveAt }: AlertTimer,
   { check }: Problem,
   now: number,
 ): boolean =>
   phase !== 'passed' ||
-  stage === 'firing' ||
-  now - lastActiveAt <= (check.pendingFlapWindowSeconds ?? FLAP_WINDOW_SECONDS);
+  (!isOver(problem) &&
+    (stage === 'firing' ||
+      now - lastActiveAt <= (check.pendingFlapWindowSeconds ?? FLAP_WINDOW_SECONDS)));
 
 /**
  * Returns the start of a timer whose check is failing again. If the alert has not fired, and the

@@ -13,6 +13,7 @@ import {
   isDiscardedOnEntering,
   isDue,
   isHeldByProblem,
+  isOver,
   type TimerPhase,
   type TimerStage,
 } from './alert-timer.ts';
@@ -28,6 +29,7 @@ const TAKEOVER_SECONDS = 45;
  */
 export class AlertTracker {
   readonly #store: AlertTimerStore | undefined;
+  readonly #createdAt = performance.now() / 1000;
   readonly #timers = new Map<string, AlertTimer>();
 
   /**
@@ -53,10 +55,8 @@ export class AlertTracker {
     const changed: AlertTimer[] = [];
     for (const [key, timer] of failing) {
       const previous = this.#timers.get(key);
-      // A measured fault fires before it is in the file, and a new exporter cannot measure it at once.
-      const isUnsaved =
-        timer.problem.measured && !(previous && wasRestorable(previous));
-      if (previous?.phase === 'passed' || isUnsaved) changed.push(timer);
+      if (previous?.phase === 'passed' || hasMeasurementChangedFile(previous, timer))
+        changed.push(timer);
       this.#timers.set(key, timer);
     }
     const { held, passed } = this.#advanceOtherTimers(failing, isUnknown, now);
@@ -115,6 +115,7 @@ export class AlertTracker {
     active: AlertTimer | undefined,
     now: number,
   ): number | undefined {
+    if (isOver(problem) && active?.stage !== 'firing') return undefined;
     const previous = active ?? own;
     if (previous === undefined) return this.#store?.findStartTime(problem);
     if (hasDeferralEndedEarly(previous, problem)) return undefined;
@@ -158,7 +159,9 @@ export class AlertTracker {
         Array.from(failing.values(), ({ problem }) => getProblemKey(problem)),
       );
       if (failingKeys.has(getProblemKey(timer.problem))) return 'replaced';
-      if (!isUnknown(timer.problem) && !isHeldByProblem(timer, now)) return 'passed';
+      const wasRestored = isOldEnoughToRestore(this.#createdAt - timer.startedAt);
+      const isHeld = wasRestored && isHeldByProblem(timer, now);
+      if (!isUnknown(timer.problem) && !isHeld) return 'passed';
       return isActive(timer) ? 'held' : 'replaced';
     };
     const held: AlertTimer[] = [];
@@ -182,13 +185,13 @@ export class AlertTracker {
 
   /**
    * Saves the faults that have not passed. A restart must not bring back those that have.
-   * `changed` are the timers whose check has just passed or failed again, or has just been measured.
+   * `changed` are the timers whose check has just passed or failed again, or whose measurement has changed what to save.
    */
   #save(changed: readonly AlertTimer[], now: number): void {
     this.#store?.save(
       () =>
         [...this.#timers.values()]
-          .filter(({ phase }) => phase !== 'passed')
+          .filter(({ phase, problem }) => phase !== 'passed' && !isOver(problem))
           .map(({ problem, startedAt }) => ({
             problem,
             activeSeconds: now - startedAt,
@@ -199,8 +202,18 @@ export class AlertTracker {
 }
 
 /** Whether a timer, as saved at its last failure, would continue after a restart. */
-const wasRestorable = ({ startedAt, lastFailedAt }: AlertTimer): boolean =>
-  isOldEnoughToRestore(Math.round(lastFailedAt - startedAt));
+const isRestorable = (timer: AlertTimer | undefined): boolean =>
+  timer !== undefined &&
+  !isOver(timer.problem) &&
+  isOldEnoughToRestore(Math.round(timer.lastFailedAt - timer.startedAt));
+
+/** A measured fault can fire at its first failure, and be over while its check still fails. */
+const hasMeasurementChangedFile = (
+  previous: AlertTimer | undefined,
+  timer: AlertTimer,
+): boolean =>
+  timer.problem.measured !== undefined &&
+  isRestorable(previous) !== isRestorable(timer);
 
 /**
  * Returns the key of a problem's alert timer. It includes the alert delay, so time spent

@@ -21,7 +21,7 @@ export interface Problem {
   readonly deferredUntil?: number | undefined;
   /** The duration that the check has added up itself, for a fault that comes and goes. */
   readonly measured?: MeasuredDuration | undefined;
-  /** For this long, a passing check does not prove that the fault is over. A firing alert is held. */
+  /** For this long, a passing check does not end an alert that was firing before the exporter started. */
   readonly holdSeconds?: number | undefined;
   /** The problem that reports the offline node from which this one follows. */
   readonly causedBy?: Problem | undefined;
@@ -66,8 +66,8 @@ export interface Problem {
 /** For how long a fault that comes and goes has been present. It counts towards the alert delay. */
 export interface MeasuredDuration {
   readonly seconds: number;
-  /** The fault is absent now. Only `seconds` can complete the delay then, and not the timer. */
-  readonly hasPaused: boolean;
+  /** For how long it has been absent. Only `seconds` can complete the delay then, and not the timer. */
+  readonly pauseSeconds: number;
 }
 
 /**

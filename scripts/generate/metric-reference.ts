@@ -15,7 +15,7 @@ const SECTIONS: Readonly<Record<string, RegExp>> = {
   Quorum: /^corosync_(quorum|votequorum|qdevice)_/,
   Membership: /^corosync_(membership|node|sync)_/,
   Dispatch: /^corosync_(dispatch|library_|call_)/,
-  'The Corosync daemon': /^corosync_(up$|down_|state_dir_|scheduling_)/,
+  'The Corosync daemon': /^corosync_(up$|down_|blocked_|state_dir_|scheduling_)/,
   'Links and the token': /^corosync_(link|ring|totem)_/,
   'CPG groups': /^corosync_(cpg|exporter_sent|exporter_send)_/,
   Configuration: /^corosync_(config|cluster)_/,

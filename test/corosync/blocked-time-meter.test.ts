@@ -192,7 +192,7 @@ test('a busy ring, which announces nothing, makes the recent time expire too', (
     ageOffsetMs: 0,
   });
   expect(meter.totalSeconds).toBeCloseTo(100, -0.5);
-  expect(meter.recent).toEqual({ seconds: 0, unobservedSeconds: 0 });
+  expect(meter.recent).toMatchObject({ seconds: 0, pauseSeconds: 180 });
 });
 
 test('a healthy ring, stats.clear and a freeze of Corosync count nothing', () =>

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { CsError } from '../../src/index.ts';
+import { CmapMap, CsError } from '../../src/index.ts';
 import { cluster, corosync, pass, read, scrape } from '../support/simulation.ts';
 
 // The token timeout of the simulated cluster is 3 s.
@@ -73,6 +73,26 @@ describe('the counter', () => {
     const keys = get.mock.calls.map(([key]) => key);
     expect(keys).toContain('stats.srp.mtt_rx_token');
     expect(keys.filter((key) => /time_since|_entered/.test(key))).toEqual([]);
+  });
+
+  test('adds no trackers on two connections at once, however slow Corosync is', async () => {
+    const connect = corosync.cmap.bind(corosync);
+    const calls = { running: 0, most: 0 };
+    vi.spyOn(corosync, 'cmap').mockImplementation(async (map) => {
+      const cmap = await connect(map);
+      if (map !== CmapMap.CMAP_MAP_STATS) return cmap;
+      const track = async (key, type) => {
+        calls.most = Math.max(calls.most, ++calls.running);
+        await cmap.track(key, type);
+        calls.running -= 1;
+      };
+      return { ...cmap, track };
+    });
+    for (corosync.delayMs = 0; corosync.delayMs <= 200; corosync.delayMs += 20) {
+      await startMonitor();
+      await pass(60);
+    }
+    expect(calls.most).toBe(1);
   });
 
   test('announcements do not wake the poll loop', async () => {
@@ -202,6 +222,53 @@ describe('CorosyncSyncStuck', () => {
     expect(await play('########', monitor)).toContain('f');
   });
 
+  test('with a shorter delay, fires once half of the time has been blocked for that long', async () => {
+    const monitor = await startMonitor(override(30));
+    expect(await play(PARTLY_BLOCKED.repeat(15), monitor)).not.toContain('f');
+    await play(SERVING.repeat(10), monitor);
+    expect(
+      secondsUntilFiring(await play(MOSTLY_BLOCKED.repeat(4), monitor)),
+    ).toBeCloseTo(39, -0.5);
+  });
+
+  test('with a longer delay, does not fire at a short change after a shorter fault', async () => {
+    const monitor = await startMonitor(override(150));
+    const ticks = '#'.repeat(67) + SERVING.repeat(5) + PARTLY_BLOCKED + SERVING;
+    expect(await play(ticks, monitor)).not.toContain('f');
+  });
+
+  test('does not resume at short changes after it has ended', async () => {
+    const states = await play(
+      '#'.repeat(67) + SERVING.repeat(12) + (PARTLY_BLOCKED + SERVING).repeat(3),
+    );
+    expect(states).toMatch(/^[-p]+f+[-p]+$/);
+  });
+
+  test('a new exporter holds no alert that it has raised itself', async () => {
+    const monitor = await startMonitor(override(6));
+    expect(await play(MOSTLY_BLOCKED + SERVING, monitor)).toMatch(/f-{10}$/);
+  });
+
+  test('before Corosync 3.1.0, failing reads still add up without the CPG groups', async () => {
+    const connect = corosync.quorum.bind(corosync);
+    vi.spyOn(corosync, 'quorum').mockImplementation(async () => {
+      const quorum = await connect();
+      const dispatch = (mode) => {
+        const { code, events } = quorum.dispatch(mode);
+        const old = events
+          .filter(({ kind }) => kind === 'quorum')
+          .map((event) => ({ ...event, ringId: { seq: event.ringId.seq } }));
+        return { code, events: old };
+      };
+      return { ...quorum, dispatch };
+    });
+    for (const joinsGroups of [false, true])
+      expect(await read(await startMonitor({ joinsGroups }))).toMatchObject({
+        blockedSeconds: 0,
+        measuresBlockedTime: joinsGroups,
+      });
+  });
+
   test('never fires if it is muted', async () => {
     const monitor = await startMonitor(override(Infinity));
     expect(await play(MOSTLY_BLOCKED.repeat(12), monitor)).toMatch(/^-+$/);
@@ -210,7 +277,7 @@ describe('CorosyncSyncStuck', () => {
   test('a new exporter knows how much of the three minutes it has not seen', async () => {
     const monitor = await startMonitor();
     await play(MOSTLY_BLOCKED, monitor);
-    expect((await read(monitor)).recentBlockedTime).toEqual({
+    expect((await read(monitor)).recentBlockedTime).toMatchObject({
       seconds: expect.closeTo(9, 1),
       unobservedSeconds: expect.closeTo(168, 0),
     });

@@ -155,7 +155,15 @@ test('without the blocked time, changes that recur within half a minute add up',
 });
 
 test('with the blocked time, short changes do not add up, but one long change fires', () => {
-  const measured = { measuresBlockedTime: true };
+  const measured = {
+    measuresBlockedTime: true,
+    recentBlockedTime: {
+      seconds: 40,
+      streakSeconds: 0,
+      pauseSeconds: 0,
+      unobservedSeconds: 0,
+    },
+  };
   expect(fires('...w'.repeat(20), measured)).toBe(false);
   expect(fires('w'.repeat(19), measured)).toBe(true);
   expect(fires(`${'w'.repeat(19)}...w`, measured)).toBe(true);

@@ -326,9 +326,16 @@ describe('after a restart of the exporter', () => {
 
 describe('CorosyncSyncStuck, if the exporter restarts right after the blocked time has reached 90 s', () => {
   /** Reads after 15 s. Corosync has been blocked for 80 % of `faultSeconds`. */
-  function readBlocked(exporter: Exporter, syncing: boolean, faultSeconds: number) {
+  function readBlocked(
+    exporter: Exporter,
+    syncing: boolean,
+    faultSeconds: number,
+    pauseSeconds = 2,
+  ) {
     const recentBlockedTime = {
       seconds: 0.8 * faultSeconds,
+      streakSeconds: 0.8 * faultSeconds,
+      pauseSeconds,
       unobservedSeconds: Math.max(0, 180 - uptimeSeconds - 15),
     };
     const state = {
@@ -355,14 +362,27 @@ describe('CorosyncSyncStuck, if the exporter restarts right after the blocked ti
   test('fires from the next change on, although the other reads pass', async () => {
     const exporter = await restartAfterPage();
     for (let read = 1; read <= 12; read++)
-      expect(await readBlocked(exporter, read % 4 === 1, 15 * read)).toBe('firing');
+      expect(await readBlocked(exporter, read % 2 === 1, 15 * read)).toBe('firing');
   });
 
-  test('ends once the new exporter has seen 90 s without a block', async () => {
-    const exporter = await restartAfterPage();
-    const states = [];
-    for (let read = 1; read <= 8; read++)
-      states.push(await readBlocked(exporter, read === 1, 15));
-    expect(states).toEqual([...Array(6).fill('firing'), 'none', 'none']);
+  test('ends soon after a short change, and once the new exporter has seen 90 s without a block', async () => {
+    for (const [faultSeconds, firingReads] of [
+      [4, 1],
+      [100, 11],
+    ]) {
+      const exporter = await restartAfterPage();
+      const states = [];
+      for (let read = 1; read <= 12; read++)
+        states.push(await readBlocked(exporter, read === 1, faultSeconds));
+      expect(states.indexOf('none')).toBe(firingReads);
+    }
+  });
+
+  test('is not restored if the fault was over before the restart', async () => {
+    const exporter = new Exporter();
+    for (const pauseSeconds of [0, 15, 30, 45])
+      expect(await readBlocked(exporter, false, 125, pauseSeconds)).toBe('firing');
+    exporter.restart(120);
+    expect(await readBlocked(exporter, true, 4)).toBe('pending');
   });
 });

@@ -2,6 +2,7 @@ import type { CheckDefinition } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { FinderInputs } from '../check-inputs.ts';
 import { isChangingMembership, isUnableToFormCluster } from '../membership.ts';
+import type { RecentBlockedTime } from '../progress/blocked-time.ts';
 
 /** For how long Corosync may be blocked, in one membership change or within three minutes. */
 export const MAX_BLOCKED_SECONDS = 90;
@@ -75,24 +76,36 @@ export function* findBlockedCorosync(
   const isChanging = isSyncing || isChangingMembership(state);
   // Unless Corosync synchronizes, the other checks have their data, and can name the fault.
   const inhibitsNothing = !isSyncing;
-  const { seconds = 0, unobservedSeconds = 0 } = state.recentBlockedTime ?? {};
-  if (seconds >= MAX_BLOCKED_SECONDS) {
-    const measured = { seconds, hasPaused: !isChanging };
+  const recent = state.recentBlockedTime;
+  if (recent && recent.seconds >= MAX_BLOCKED_SECONDS) {
+    const pauseSeconds = isChanging ? 0 : recent.pauseSeconds;
+    const measured = { seconds: recent.seconds, pauseSeconds };
     yield createProblem(
       check,
       { node },
       { ...BLOCKED_TIME_ADVICE, inhibitsNothing, measured },
     );
-  } else if (isChanging && state.measuresBlockedTime) {
-    // The short changes of clean stops and starts must not add up. A new exporter, however, has
-    // to see 90 seconds without a block before it can end the alert of its predecessor.
-    const holdSeconds = seconds + unobservedSeconds - MAX_BLOCKED_SECONDS;
+  } else if (isChanging && recent && state.measuresBlockedTime) {
+    // The short changes of clean stops and starts must not add up.
     yield createProblem(
       { ...check, pendingFlapWindowSeconds: 0 },
       { node },
-      { ...CHANGE_ADVICE, inhibitsNothing, holdSeconds },
+      {
+        ...CHANGE_ADVICE,
+        inhibitsNothing,
+        measured: { seconds: recent.streakSeconds, pauseSeconds: 0 },
+        holdSeconds: getHoldSeconds(recent),
+      },
     );
   } else if (isChanging) {
     yield createProblem(check, { node }, { ...CHANGE_ADVICE, inhibitsNothing });
   }
 }
+
+/**
+ * Returns how long a new exporter keeps up the alert of its predecessor after a change. That ends
+ * when it has seen 90 seconds without a block, or sooner if it has seen little blocking, as when
+ * the node joins after a reboot.
+ */
+const getHoldSeconds = ({ seconds, unobservedSeconds }: RecentBlockedTime): number =>
+  Math.min(seconds + unobservedSeconds - MAX_BLOCKED_SECONDS, 2 * seconds);

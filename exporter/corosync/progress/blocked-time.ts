@@ -7,6 +7,10 @@ const LOOKBACK_MS = 180_000;
 export interface RecentBlockedTime {
   /** It omits the time in which the node had no quorum, or Corosync did not respond. */
   readonly seconds: number;
+  /** The blocked time of the longest period up to now of which at least half was blocked. */
+  readonly streakSeconds: number;
+  /** The time since Corosync was last blocked, or three minutes. */
+  readonly pauseSeconds: number;
   /** The part of the three minutes that lies before the exporter's start. */
   readonly unobservedSeconds: number;
 }
@@ -50,12 +54,20 @@ export class BlockedTimeMeter {
   }
 
   get recent(): RecentBlockedTime {
-    let recentMs = 0;
-    for (const period of this.#periods)
-      recentMs += Math.min(period.durationMs, this.#getTimeLeftMs(period));
+    let [recentMs, streakMs, pauseMs] = [0, 0, LOOKBACK_MS];
+    for (const period of [...this.#periods].reverse()) {
+      const ageMs = this.#getAgeMs(period);
+      if (ageMs >= LOOKBACK_MS) break;
+      const durationMs = Math.min(period.durationMs, LOOKBACK_MS - ageMs);
+      recentMs += durationMs;
+      if (2 * recentMs >= ageMs + durationMs) streakMs = recentMs;
+      pauseMs = Math.min(pauseMs, ageMs);
+    }
     const observedMs = performance.now() - this.#startedAt;
     return {
       seconds: Math.round(recentMs) / 1000,
+      streakSeconds: streakMs / 1000,
+      pauseSeconds: pauseMs / 1000,
       unobservedSeconds: Math.max(0, LOOKBACK_MS - observedMs) / 1000,
     };
   }
@@ -80,7 +92,7 @@ export class BlockedTimeMeter {
     this.#totalMs += durationMs;
     if (!this.#isServing()) return;
     const periods = this.#periods;
-    while (periods[0] && this.#getTimeLeftMs(periods[0]) === 0) periods.shift();
+    while (periods[0] && this.#getAgeMs(periods[0]) >= LOOKBACK_MS) periods.shift();
     periods.push({
       durationMs,
       notedAt: performance.now(),
@@ -89,14 +101,13 @@ export class BlockedTimeMeter {
   }
 
   /**
-   * Returns how long the end of a period stays within the last three minutes. Both clocks can only
-   * understate its age: its tick can have been queued, and later ticks can be missing.
+   * Returns how long ago a period ended. Both clocks can only understate that: its tick can have
+   * been queued, and later ticks can be missing.
    */
-  #getTimeLeftMs({ notedAt, tickCount }: BlockedPeriod): number {
-    const ageMs = Math.max(
+  #getAgeMs({ notedAt, tickCount }: BlockedPeriod): number {
+    return Math.max(
       performance.now() - notedAt,
       (this.#tickCount - tickCount) * TICK_MS,
     );
-    return Math.max(0, LOOKBACK_MS - ageMs);
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CmapEvent } from '../../../src/index.ts';
+import type { NamedStepExceptionGuard } from '../../util/exception-guard.ts';
 import { getFailureDetectionSeconds } from '../config.ts';
 import type { CorosyncSession } from '../session.ts';
 import type { CorosyncState } from '../state.ts';
@@ -32,6 +33,7 @@ export type ProgressSnapshot = Pick<
 export class TotemProgressReader {
   readonly #session: CorosyncSession;
   readonly #tracked: TrackedCorosyncState;
+  readonly #guard: NamedStepExceptionGuard;
   readonly #meter: BlockedTimeMeter;
   readonly #tokenWait = new TokenWaitTracker();
   /** Undefined until Corosync has reported the token's age on the current connection. */
@@ -39,7 +41,12 @@ export class TotemProgressReader {
   #isTimingSync = false;
   #measuresBlockedTime = false;
 
-  constructor(session: CorosyncSession, tracked: TrackedCorosyncState) {
+  constructor(
+    session: CorosyncSession,
+    tracked: TrackedCorosyncState,
+    guard: NamedStepExceptionGuard,
+  ) {
+    this.#guard = guard;
     this.#session = session;
     this.#tracked = tracked;
     this.#meter = new BlockedTimeMeter(
@@ -52,7 +59,6 @@ export class TotemProgressReader {
       },
       onProgress: (event) => this.#handleAnnouncement(event),
       onQuorumEvent: () => this.noticeSync(),
-      // Before 3.1.0, Corosync notifies only its CPG clients during a synchronization.
       onPeerGroupEvent: () => this.noticeSync(),
     });
   }
@@ -74,7 +80,8 @@ export class TotemProgressReader {
     const isStable = up && !syncing;
     const canMeasure = this.#canMeasure;
     // The connection to a restarted Corosync has to wait until no change is in progress.
-    if (isStable || canMeasure) this.#measuresBlockedTime = canMeasure;
+    if (isStable || canMeasure)
+      this.#measuresBlockedTime = canMeasure && this.#isSyncAnnounced;
     const totem = isStable && this.#isCurrent ? this.#totem : undefined;
     const timeouts = this.#timeouts;
     return {
@@ -105,7 +112,7 @@ export class TotemProgressReader {
     while (this.#isSyncing) {
       const sampledAt = performance.now();
       await sleep(SYNC_SAMPLE_INTERVAL_MS);
-      this.#session.progress.drain();
+      this.#guard.run('progress', () => this.#session.progress.drain());
       this.#meter.addSync(Math.min(performance.now() - sampledAt, MAX_SYNC_SAMPLE_MS));
     }
   }
@@ -117,6 +124,11 @@ export class TotemProgressReader {
       !this.#tracked.liveness.outage &&
       this.#canMeasure
     );
+  }
+
+  /** Before 3.1.0, Corosync notifies only its CPG clients while a synchronization is running. */
+  get #isSyncAnnounced(): boolean {
+    return this.#tracked.membership.hasNodelistEvents || this.#session.joinsGroups;
   }
 
   get #isCurrent(): boolean {
