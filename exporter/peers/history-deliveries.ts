@@ -4,6 +4,7 @@ import {
   getDepartureKind,
   isNodeDeparture,
 } from '../model/event.ts';
+import { getFencingReason } from '../model/fencing-reason.ts';
 import type { WireMembershipRecord, WirePeerHistory } from '../model/history-sync.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 import { memoizeByObjectIdentity } from '../util/memoize.ts';
@@ -95,7 +96,7 @@ export function toWireHistory(items: readonly HistoryItem[]): WirePeerHistory {
 
 /**
  * Identifies one version of an item. A record grows, an alert ends, a departure is explained,
- * and a fencing is seen in different rings.
+ * and a fencing is seen in different rings, or with a reason that only one node knows.
  */
 const getItemKey = memoizeByObjectIdentity((item: HistoryItem): string => {
   if (isRecord(item)) {
@@ -103,7 +104,8 @@ const getItemKey = memoizeByObjectIdentity((item: HistoryItem): string => {
     return `${ring}/${former} ${by} ${boot} ${lasted} ${corrected}`;
   }
   if (isNodeDeparture(item)) return `${getEventId(item)} ${getDepartureKind(item)}`;
-  const version =
-    item.kind === 'alert' ? `${item.durationMs} ${item.summary}` : item.seen?.ring;
-  return `${getEventId(item)} ${version}`;
+  if (item.kind === 'alert')
+    return `${getEventId(item)} ${item.durationMs} ${item.summary}`;
+  const hasReason = getFencingReason(item) !== undefined;
+  return `${getEventId(item)} ${item.seen?.ring} ${hasReason}`;
 });

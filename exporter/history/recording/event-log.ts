@@ -8,12 +8,12 @@ import {
   isNodeFailure,
   type RingTime,
 } from '../../model/event.ts';
+import { getFencingReason } from '../../model/fencing-reason.ts';
 import type { Node } from '../../model/node.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { bootId } from '../clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
 import { PeerClockOffsetEstimator } from '../exchanging/peer-clocks.ts';
-import { getFencingReason } from '../fencing-reason.ts';
 import { getRingId } from '../membership-record.ts';
 import type { HistoryStore } from '../storing/store.ts';
 

@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../model/event.ts';
+import type { ClusterEvent } from './event.ts';
 
 type FencingReason =
   | { readonly causesFencing: true }
