@@ -66,8 +66,13 @@ export interface AbsenceEvidence {
   readonly configuration?: 'configChanged' | 'reloadRefused' | undefined;
   /** The node that fenced it. */
   readonly fencedBy?: string | undefined;
-  /** The fencing had finished before Corosync missed the node. */
+  /**
+   * The fencing had finished before Corosync missed the node. No explanation reads this, because
+   * the times prove nothing. It stays as a released JSON key.
+   */
   readonly wasFencedAsMember?: boolean | undefined;
+  /** While the node was already away, an attempt to fence it failed, or an operator confirmed it. */
+  readonly wasFencedLater?: boolean | undefined;
   /** The resource whose stop had failed there before the fencing. */
   readonly failedStop?: string | undefined;
   /** The resource whose operation with `on-fail=fence` had failed there. */
@@ -88,6 +93,8 @@ export interface AbsenceExplanation {
   readonly reason: AbsenceReason;
   /** Corosync stopped cleanly, and the node was not fenced. */
   readonly isPlanned: boolean;
+  /** The phrase names only the fencing, which can end minutes after the node has left. */
+  readonly namesOnlyFencing: boolean;
   /** Says what happened to `count` nodes, such as "node1 and node3 were fenced by node2". */
   readonly describe: (nodes: string, count?: number) => string;
   /** Further observations, as a clause without a final period. */
@@ -95,30 +102,37 @@ export interface AbsenceExplanation {
 }
 
 /** The words that differ between the phrases for one node and for several. */
-interface PhraseWords extends AbsenceEvidence {
+interface PhraseWords extends Absence {
   readonly nodes: string;
   readonly count: number;
   readonly was: string;
   readonly its: string;
 }
 
+function describeFencing(words: PhraseWords): string {
+  const { nodes, was, kind, fencedBy, wasFencedLater } = words;
+  if (!wasFencedLater) return `${nodes} ${was} fenced by ${fencedBy}`;
+  const left = kind === 'shutDown' || kind === 'left' ? 'left' : 'left unexpectedly';
+  return `${nodes} ${left}, and ${was} fenced later by ${fencedBy}`;
+}
+
 const PHRASES = {
   approvedReboot: ({ nodes, was }) => `${nodes} ${was} shut down for a reboot`,
   clusterStopped: ({ nodes }) => `Corosync stopped on ${nodes}`,
   shutDown: ({ nodes }) => `Corosync stopped on ${nodes}`,
-  fencedAfterFailedStop: ({ nodes, was, fencedBy, failedStop }) =>
-    `${nodes} ${was} fenced by ${fencedBy} after ${failedStop} did not stop`,
-  fencedAfterFailure: ({ nodes, was, fencedBy, failedResource }) =>
-    `${nodes} ${was} fenced by ${fencedBy} after ${failedResource} failed there`,
-  fencedOnRequest: ({ nodes, was, fencedBy, requestedOn }) =>
-    `${nodes} ${was} fenced by ${fencedBy} on a request from ${requestedOn}`,
-  terminated: ({ nodes, was, fencedBy }) =>
-    `${nodes} ${was} fenced by ${fencedBy} on request`,
+  fencedAfterFailedStop: (words) =>
+    `${describeFencing(words)} after ${words.failedStop} did not stop`,
+  fencedAfterFailure: (words) =>
+    `${describeFencing(words)} after ${words.failedResource} failed there`,
+  fencedOnRequest: (words) =>
+    `${describeFencing(words)} on a request from ${words.requestedOn}`,
+  terminated: (words) => `${describeFencing(words)} on request`,
   stoppedAndFenced: ({ nodes, was, fencedBy }) =>
     `Corosync stopped on ${nodes}, which ${was} fenced by ${fencedBy}`,
   isolatedAndFenced: ({ nodes, was, fencedBy }) =>
     `${nodes} ${was} isolated, then fenced by ${fencedBy}`,
-  fenced: ({ nodes, was, fencedBy }) => `${nodes} ${was} fenced by ${fencedBy}`,
+  fenced: describeFencing,
+  leftAndFenced: describeFencing,
   watchdogReset: ({ nodes, was, its }) =>
     `${nodes} ${was} probably reset by ${its} watchdog`,
   isolatedAndReset: ({ nodes, was }) =>
@@ -136,6 +150,15 @@ const PHRASES = {
   leftUnexpectedly: ({ nodes }) => `${nodes} left unexpectedly`,
   left: ({ nodes }) => `${nodes} left`,
 } satisfies Record<string, (words: PhraseWords) => string>;
+
+/** The reasons whose phrase does not say that the node left, unless it `wasFencedLater`. */
+const FENCING_REASONS: ReadonlySet<AbsenceReason> = new Set([
+  'fencedAfterFailedStop',
+  'fencedAfterFailure',
+  'fencedOnRequest',
+  'terminated',
+  'fenced',
+]);
 
 /** Explains why a node left the cluster. It says no more than the evidence shows. */
 export function explainAbsence(absence: Absence): AbsenceExplanation {
@@ -155,6 +178,7 @@ export function explainAbsence(absence: Absence): AbsenceExplanation {
   return {
     reason,
     isPlanned: ['approvedReboot', 'clusterStopped', 'shutDown'].includes(reason),
+    namesOnlyFencing: FENCING_REASONS.has(reason) && !absence.wasFencedLater,
     describe,
     detail: details.filter(Boolean).join('; ') || undefined,
   };
@@ -176,7 +200,8 @@ function findReason(absence: Absence): AbsenceReason {
     if (absence.wasTerminateSet) return 'terminated';
     if (kind === 'shutDown') return 'stoppedAndFenced';
     // The times prove nothing: Corosync can miss a healthy node before the fence agent confirms.
-    return absence.requestedOn === undefined ? 'fenced' : 'fencedOnRequest';
+    if (absence.requestedOn !== undefined) return 'fencedOnRequest';
+    return absence.wasFencedLater ? 'leftAndFenced' : 'fenced';
   }
   if (kind === 'shutDown' || (kind === 'left' && absence.wasShutdownRequested)) {
     if (absence.wasClusterStopped) return 'clusterStopped';

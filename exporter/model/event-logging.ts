@@ -51,6 +51,7 @@ const DEPARTURE_LOG_MESSAGES: Readonly<Record<AbsenceReason, string>> = {
   fencedOnRequest: 'Node was fenced on request',
   terminated: 'Node was fenced on request',
   fenced: 'Node was fenced, and the reason is not recorded',
+  leftAndFenced: 'Node left, and was fenced later',
   watchdogReset: 'Node was probably reset by its watchdog',
   isolatedAndReset: 'Node was isolated and reset',
   crashed: 'Node crashed',

@@ -191,3 +191,6 @@ export const sortServicesWorstFirst = (
   [...services].sort(
     (a, b) => LEVEL_ORDER.indexOf(a.status.level) - LEVEL_ORDER.indexOf(b.status.level),
   );
+
+/** The `by` of a fencing that an operator has confirmed with `stonith_admin --confirm`. */
+export const MANUAL_CONFIRMATION = 'a human';

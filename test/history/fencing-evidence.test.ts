@@ -1,10 +1,16 @@
 import { expect, test } from 'vitest';
+import { describeAbsence } from '../../exporter/corosync/problems/departures.ts';
 import { listLastFailures } from '../../exporter/corosync/problems/last-failures.ts';
 import { addEvidenceToDepartures } from '../../exporter/history/explaining/absence-evidence.ts';
 import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
-import type { ClusterEvent } from '../../exporter/model/event.ts';
+import {
+  type ClusterEvent,
+  getAbsence,
+  isNodeDeparture,
+  type NodeDepartureEvent,
+} from '../../exporter/model/event.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';
 
 const NODE3 = { id: 3, name: 'node3' };
@@ -19,6 +25,18 @@ const failed = (seconds: number, causesFencing?: true) =>
     causesFencing,
   }) as const;
 const fenced = { kind: 'fenced', ...at(8), by: 'node1' } as const;
+
+/** Returns the loss of node3, with what the other events show about it. */
+function explainLoss(events: readonly ClusterEvent[]): NodeDepartureEvent {
+  const loss: ClusterEvent = {
+    kind: 'loss',
+    time: LEFT_AT,
+    node: NODE3,
+    resources: [],
+  };
+  const timeline = [loss, ...events].sort((a, b) => b.time - a.time);
+  return addEvidenceToDepartures(timeline, []).find(isNodeDeparture) ?? loss;
+}
 
 test.each<[string, ClusterEvent[], string]>([
   [
@@ -45,14 +63,6 @@ test.each<[string, ClusterEvent[], string]>([
     '',
   ],
   [
-    'a request that repeats a failed fencing of the lost node',
-    [
-      { ...fenced, ...at(90), requestedOn: 'node2' },
-      { ...fenced, ...at(20), kind: 'fencingFailed' },
-    ],
-    '',
-  ],
-  [
     'a request that had first failed while the node was a member',
     [
       { ...fenced, requestedOn: 'node2' },
@@ -64,17 +74,50 @@ test.each<[string, ClusterEvent[], string]>([
 ])(
   'a fencing after %s has only the reason that the events show',
   (_, events, reason) => {
-    const loss: ClusterEvent = {
-      kind: 'loss',
-      time: LEFT_AT,
-      node: NODE3,
-      resources: [],
-    };
-    const timeline = [loss, ...events].sort((a, b) => b.time - a.time);
-    const explained = addEvidenceToDepartures(timeline, []).find(
-      ({ kind }) => kind === 'loss',
+    expect(describeEvent(explainLoss(events))[0]).toBe(
+      `node3 was fenced by node1${reason}`,
     );
-    expect(describeEvent(explained)[0]).toBe(`node3 was fenced by node1${reason}`);
+  },
+);
+
+const failedAttempt = { ...fenced, ...at(23), kind: 'fencingFailed' } as const;
+const confirmed = { ...fenced, ...at(54), by: 'a human' } as const;
+
+test.each<[string, ClusterEvent[], string]>([
+  [
+    'a failed attempt and a manual confirmation',
+    [confirmed, failedAttempt],
+    'at 00:16 UTC, node3 left unexpectedly, and was fenced later by a human',
+  ],
+  [
+    'a manual confirmation',
+    [confirmed],
+    'at 00:16 UTC, node3 left unexpectedly, and was fenced later by a human',
+  ],
+  [
+    'a request that repeats a failed attempt',
+    [{ ...fenced, ...at(90), requestedOn: 'node2' }, failedAttempt],
+    'at 00:16 UTC, node3 left unexpectedly, and was fenced later by node1',
+  ],
+  [
+    'a failed stop and a manual confirmation',
+    [confirmed, { ...failed(-60), reason: 'stop: Timed Out' }],
+    'at 00:16 UTC, node3 left unexpectedly, and was fenced later by a human after web did not stop',
+  ],
+  [
+    'the confirmation of a node that was still a member',
+    [{ ...confirmed, ...at(-30) }],
+    'node3, which left at 00:16 UTC, was fenced by a human (the reason is not recorded)',
+  ],
+  [
+    'a slow fence agent',
+    [{ ...fenced, ...at(130) }],
+    'node3, which left at 00:16 UTC, was fenced by node1 (the reason is not recorded)',
+  ],
+])(
+  'after %s, the cause dates the departure, and states the order only if it is known',
+  (_, events, cause) => {
+    expect(describeAbsence(getAbsence(explainLoss(events)), LEFT_AT)).toBe(cause);
   },
 );
 

@@ -92,12 +92,12 @@ test.each(['node2', 'a human'])(
 test.each([
   [
     'pacemaker-controld.7',
-    /node3 was fenced by node2 \(the reason is not recorded\)$/,
+    /^node3, which left at .* UTC, was fenced by node2 \(the reason is not recorded\)$/,
     /will be fenced.*console$/,
   ],
   [
     'stonith_admin.7',
-    /node3 was fenced by node2 on a request from node1 /,
+    /^node3, which left at .* UTC, was fenced by node2 on a request from node1 /,
     /^stonith_admin --history node3 --verbose {3}#/,
   ],
 ])(
@@ -114,7 +114,7 @@ test.each([
   },
 );
 
-test.each(['pacemaker-controld.7', 'stonith-api.7'])(
+test.each(['pacemaker-controld.7', 'stonith_admin.7'])(
   'a cluster that starts without the node that stopped last raises no alert if %s fences it',
   async (client) => {
     const cluster = await start();
@@ -165,7 +165,7 @@ test('a crashed node that boots while it is cut off is not fenced for its clean 
     'crash 3, partition 1 2 | 3, 2 min, boot 3, 20 s, shutDown 3, 5 s, recordFencing 3 2, poll, 1 min, heal, boot 3, 1 min',
   );
   expect(await listAlerts(cluster, 1)).toMatchObject([
-    { cause: expect.stringContaining('node3 was fenced by node2') },
+    { cause: expect.stringMatching(/node3, which left .*, was fenced by node2/) },
   ]);
 });
 

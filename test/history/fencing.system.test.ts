@@ -155,7 +155,9 @@ describe.concurrent('the alert and the history of every node explain the fencing
             .toMatchObject({
               // node3 first waits for the history of its peers.
               ...(id !== 3 && { alert: 'firing' }),
-              cause: expect.stringMatching(`^node3 is back.* UTC, ${text}( \\(|$)`),
+              cause: expect.stringMatching(
+                `^node3 is back.* UTC, ${text.replace(/^node3 /, '')}( \\(|$)`,
+              ),
               command: expect.stringMatching(command),
             });
         }

@@ -1,9 +1,9 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
+import { MANUAL_CONFIRMATION } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { ResourceObstacle } from './causes.ts';
 import { findNodeByName, findResourceById } from './lookup.ts';
-import { MANUAL_CONFIRMATION } from './parse/fence-history.ts';
 import type { ObstaclesByResourceId } from './parse/simulation.ts';
 import { isFenceDevice } from './resource-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';

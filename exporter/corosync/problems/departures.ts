@@ -111,8 +111,13 @@ export function describeMoment(time: number, now: number): string {
 
 /** Returns the explanation of an absence as the cause of a problem. */
 export function describeAbsence(absence: Absence, now: number): string {
-  const { describe, detail } = explainAbsence(absence);
-  return `${describeMoment(absence.time, now)}, ${describe(absence.node.name)}${detail ? ` (${detail})` : ''}`;
+  const { describe, detail, namesOnlyFencing } = explainAbsence(absence);
+  const { name } = absence.node;
+  const moment = describeMoment(absence.time, now);
+  const text = namesOnlyFencing
+    ? describe(`${name}, which left ${moment},`)
+    : `${moment}, ${describe(name)}`;
+  return detail ? `${text} (${detail})` : text;
 }
 
 /**
@@ -145,7 +150,7 @@ export function suggestCommandForAbsence(
   const hint = isBack ? '' : `. If ${node.name} stays away, look at its console`;
   if (reason === 'fencedOnRequest')
     return `${showFencing}   # shows the program that asked${hint}`;
-  if (reason === 'fenced' || reason === 'terminated')
+  if (reason === 'fenced' || reason === 'leftAndFenced' || reason === 'terminated')
     return `${showFencing}; ${SHOW_FENCING_DECISIONS}   # repeat the second command on each node${hint}`;
   if (!isBack && node.id !== localId)
     return `${sh`ping -c 3 ${node.name}`}   # if it does not answer, look at its console`;

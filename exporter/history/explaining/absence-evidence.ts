@@ -8,6 +8,7 @@ import {
   listAffectedResourceIds,
   type NodeDepartureEvent,
 } from '../../model/event.ts';
+import { MANUAL_CONFIRMATION } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../exchanging/clock-offset.ts';
 
@@ -171,7 +172,7 @@ function collectEvidence(
   const fencing = findFencing(departure, events, cluster);
   const hasFencerRestarted =
     fencing && hasExecutorRestarted(fencing, departure, cluster);
-  // In a starting cluster, dlm_controld asks for the fencing of the nodes that are still away.
+  // In a starting cluster, a request is for a node that is still away.
   const request =
     fencing && !hasFencerRestarted && canExplainDeparture(fencing, departure, events)
       ? fencing
@@ -182,6 +183,7 @@ function collectEvidence(
   return {
     fencedBy: fencing?.by,
     wasFencedAsMember: fencing && fencing.time + FENCING_TIME_ERROR_MS < time,
+    wasFencedLater: fencing && wasFencedLater(fencing, departure, events),
     failedStop: fencing && findUnrecoveredResource(sinceLastAbsence, isFailedStop),
     failedResource:
       fencing && findUnrecoveredResource(sinceLastAbsence, hasOnFailFence),
@@ -252,10 +254,30 @@ function findFencing(
 const canExplainDeparture = (
   fencing: Fencing,
   departure: NodeDepartureEvent,
-  { others }: NodeEvents,
+  events: NodeEvents,
 ): boolean =>
   fencing.time - departure.time < FENCING_WINDOW_MS &&
-  !others.some(
+  !hasAttemptFailed(fencing, departure, events);
+
+/**
+ * Whether a node is known to have left before it was fenced. A late end of the fencing does not
+ * show that, because an agent can need minutes to confirm that it has cut the power.
+ */
+const wasFencedLater = (
+  fencing: Fencing,
+  departure: NodeDepartureEvent,
+  events: NodeEvents,
+): boolean =>
+  hasAttemptFailed(fencing, departure, events) ||
+  (fencing.by === MANUAL_CONFIRMATION && departure.time < fencing.time);
+
+/** Whether an attempt to fence a node failed between its departure and the successful fencing. */
+const hasAttemptFailed = (
+  fencing: Fencing,
+  departure: NodeDepartureEvent,
+  { others }: NodeEvents,
+): boolean =>
+  others.some(
     ({ kind, time }) =>
       kind === 'fencingFailed' && departure.time < time && time < fencing.time,
   );

@@ -1,10 +1,10 @@
-import type { ResourceManagerEvent } from '../../../model/service.ts';
+import {
+  MANUAL_CONFIRMATION,
+  type ResourceManagerEvent,
+} from '../../../model/service.ts';
 import { groupBy } from '../../../util/group-by.ts';
 import { parseTime } from './values.ts';
 import { findChild, listChildren, type XmlElement } from './xml.ts';
-
-/** The delegate that Pacemaker records for `stonith_admin --confirm`, which uses no device. */
-export const MANUAL_CONFIRMATION = 'a human';
 
 /**
  * Pacemaker's controller and fencer as clients, also by their names before 2.0. The fencer is the
