@@ -236,7 +236,7 @@ function describeObservation(
     case 'fencedAfterFailure':
       return 'the operation has on-fail=fence';
     case 'fencedOnRequest':
-      return 'a program other than Pacemaker asked for it, such as dlm_controld or stonith_admin';
+      return 'a program other than Pacemaker asked for it, such as stonith_admin';
     case 'terminated':
       return 'its node attribute terminate was set, for example by crmsh';
     case 'watchdogReset':

@@ -1,4 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { minutes, SimulatedCluster, seconds } from './simulated-cluster.ts';
 
 afterEach(() => vi.useRealTimers());
@@ -111,6 +112,25 @@ test.each([
     expect(await listAlerts(cluster, 1)).toMatchObject([
       { cause: expect.stringMatching(cause), command: expect.stringMatching(command) },
     ]);
+  },
+);
+
+test.each([
+  ['stonith_admin.8', 'node3 was fenced by node2 on a request from node1'],
+  ['stonith-api.8', 'node3 was fenced by node2'],
+])(
+  "all nodes give the same reason if a request of %s joins the controller's",
+  async (client, title) => {
+    const cluster = await start();
+    await cluster.run('crash 3, 8 s');
+    cluster.recordFencing(3, 2);
+    cluster.recordFencing(3, 2, { client, listedOnlyOn: 1 });
+    await cluster.run('poll, 1 min, poll');
+    for (const id of [1, 2]) {
+      const { events } = await cluster.readState(id);
+      const losses = events.filter(({ kind }) => kind === 'loss');
+      expect(losses.map((event) => describeEvent(event)[0])).toEqual([title]);
+    }
   },
 );
 

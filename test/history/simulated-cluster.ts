@@ -186,6 +186,12 @@ interface Operation {
 
 let count = 0;
 
+interface FencingOptions {
+  readonly client?: string;
+  readonly delegate?: string;
+  readonly listedOnlyOn?: number;
+}
+
 /** A cluster on which a test injects faults, and then reads each node's event history. */
 export class SimulatedCluster {
   readonly machines: Machine[];
@@ -198,7 +204,11 @@ export class SimulatedCluster {
   watchdogSeconds: number | undefined;
   /** The elements of crm_mon's lists of failures and of fencing actions. */
   #failures = '';
-  #fencings = '';
+  /** The entries of the fence history. Only one node lists a merged request. */
+  readonly #fencings: {
+    readonly xml: string;
+    readonly listedOnlyOn: number | undefined;
+  }[] = [];
   /** The true time. */
   now: number;
   #ring = 8n;
@@ -412,10 +422,15 @@ export class SimulatedCluster {
   recordFencing(
     id: number,
     executorId: number,
-    { client = 'pacemaker-controld.7', delegate = `node${executorId}` } = {},
+    {
+      client = 'pacemaker-controld.7',
+      delegate = `node${executorId}`,
+      listedOnlyOn,
+    }: FencingOptions = {},
   ): void {
     this.#failures = '';
-    this.#fencings += `<fence_event action="reboot" status="success" target="node${id}" delegate="${delegate}" client="${client}" origin="node1" completed="${this.#formatClock(executorId)}"/>`;
+    const xml = `<fence_event action="reboot" status="success" target="node${id}" delegate="${delegate}" client="${client}" origin="node1" completed="${this.#formatClock(executorId)}"/>`;
+    this.#fencings.push({ xml, listedOnlyOn });
   }
 
   #formatClock(id: number): string {
@@ -429,8 +444,11 @@ export class SimulatedCluster {
     this.services.set(name, [{ task, id, time }, ...before]);
   }
 
-  /** The XML output of crm_mon(8). */
-  get #crmMonOutput(): StatusFileWithLiveness {
+  /** Returns the XML output of crm_mon(8) on a node. */
+  #readCrmMon(localId: number): StatusFileWithLiveness {
+    const fencings = this.#fencings
+      .filter(({ listedOnlyOn = localId }) => listedOnlyOn === localId)
+      .map(({ xml }) => xml);
     const nodes = this.machines.map(
       ({ id, isOn }) =>
         `<node name="node${id}" id="${id}" type="member" online="${isOn}" is_dc="false"/>`,
@@ -447,7 +465,7 @@ export class SimulatedCluster {
       ),
     );
     const text = `<pacemaker-result><summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
-<nodes>${nodes.join('')}</nodes><resources>${resources.join('')}</resources><node_history>${history.join('')}</node_history><failures>${this.#failures}</failures><fence_history>${this.#fencings}</fence_history></pacemaker-result>`;
+<nodes>${nodes.join('')}</nodes><resources>${resources.join('')}</resources><node_history>${history.join('')}</node_history><failures>${this.#failures}</failures><fence_history>${fencings.join('')}</fence_history></pacemaker-result>`;
     return { text, ageMs: 0 };
   }
 
@@ -469,7 +487,7 @@ export class SimulatedCluster {
         this.services.size > 0
           ? [
               new PacemakerStatusReader(
-                () => this.#crmMonOutput,
+                () => this.#readCrmMon(machine.id),
                 undefined,
                 undefined,
                 () =>

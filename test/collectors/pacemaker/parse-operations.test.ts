@@ -132,7 +132,21 @@ test.each([
   ['the controller of Pacemaker 1', ['crmd.71 node1 node2 7'], [undefined]],
   ['a DC that has itself fenced', ['pacemaker-fenced.71 node1 node2 7'], [undefined]],
   ['stonith_admin', ['stonith_admin.71 node1 node2 7'], ['node1']],
-  ['dlm_controld', ['stonith-api.71 node2 node1 7'], ['node2']],
+  [
+    "dlm_controld, which has joined the controller's request",
+    ['stonith-api.71 node2 node1 7', 'pacemaker-controld.71 node1 node1 7'],
+    [undefined, undefined],
+  ],
+  [
+    "dlm_controld, on a node that does not list the controller's merged request",
+    ['stonith-api.71 node1 node1 7'],
+    [undefined],
+  ],
+  [
+    'stonith_admin, which dlm_controld has joined',
+    ['stonith-api.71 node1 node1 7', 'stonith_admin.72 node2 node1 7'],
+    ['node2', 'node2'],
+  ],
   ['a manual confirmation', ['stonith_admin.71 node1 a_human 7'], [undefined]],
   [
     'a request that the controller has joined',
@@ -146,7 +160,7 @@ test.each([
   ],
   [
     'two merged requests of programs',
-    ['stonith-api.72 node1 node2 7', 'stonith-api.71 node2 node2 7'],
+    ['stonith_admin.72 node1 node2 7', 'stonith_admin.71 node2 node2 7'],
     ['node1', 'node1'],
   ],
   [
