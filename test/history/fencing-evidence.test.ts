@@ -5,6 +5,7 @@ import { addEvidenceToDepartures } from '../../exporter/history/explaining/absen
 import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
+import type { AbsenceEvidence } from '../../exporter/model/absence.ts';
 import {
   type ClusterEvent,
   getAbsence,
@@ -199,6 +200,33 @@ test.each([
         evidence: { fencedBy: 'node1', wasShutdownRequested: true },
       },
       { kind: 'stopped', ...at(seconds), resource: 'web' },
+    ];
+    const membershipStats = [{ node: NODE3, joins: 0, leaves: 1, failures: 0 }];
+    expect(
+      listLastFailures({ membershipStats, events, time: LEFT_AT, localId: 1 }),
+    ).toHaveLength(count);
+  },
+);
+
+const SHUT_DOWN: AbsenceEvidence = { wasShutdownRequested: true };
+
+test.each<[string, AbsenceEvidence, string[], number]>([
+  ['had shut down', { ...SHUT_DOWN, requestedOn: 'node1' }, [], 0],
+  ['had shut down, through terminate', { ...SHUT_DOWN, wasTerminateSet: true }, [], 0],
+  ['had left a service behind', { ...SHUT_DOWN, requestedOn: 'node1' }, ['web'], 1],
+  ['was running', { requestedOn: 'node1' }, [], 1],
+])(
+  'a requested fencing of a node whose Pacemaker %s is reported only if it can have interrupted something',
+  (_, evidence, resources, count) => {
+    const events: ClusterEvent[] = [
+      {
+        kind: 'membership',
+        time: LEFT_AT,
+        joined: [],
+        left: [NODE3],
+        resources,
+        evidence: { fencedBy: 'node1', ...evidence },
+      },
     ];
     const membershipStats = [{ node: NODE3, joins: 0, leaves: 1, failures: 0 }];
     expect(

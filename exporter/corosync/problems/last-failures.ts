@@ -74,7 +74,8 @@ function findLastFencing(
 
 /**
  * Whether a node was fenced although it counts as no loss, as when Corosync exits cleanly under a
- * running Pacemaker. A fencing by a cluster that starts without a stopped node is excepted.
+ * running Pacemaker. Two fencings of a stopped node are no failure: an operator switches it off,
+ * or the cluster starts without it.
  */
 function isFencedAfterCleanExit(
   event: ClusterEvent,
@@ -84,12 +85,12 @@ function isFencedAfterCleanExit(
     return false;
   const { evidence, time, resources = [] } = event;
   const { failedStop, failedResource, requestedOn, wasTerminateSet } = evidence;
-  if (failedStop ?? failedResource ?? requestedOn ?? wasTerminateSet) return true;
-  // After a shutdown of Pacemaker there, only a restart of Pacemaker elsewhere fences the node.
+  if (failedStop ?? failedResource) return true;
   const hadPacemakerStopped =
     evidence.wasShutdownRequested &&
     resources.every((id) => wasStoppedAround(id, time, events));
-  return !evidence.hasFencerRestarted && !hadPacemakerStopped;
+  if (hadPacemakerStopped) return false;
+  return Boolean(requestedOn ?? wasTerminateSet) || !evidence.hasFencerRestarted;
 }
 
 const wasStoppedAround = (
