@@ -17,7 +17,10 @@ export interface OfflineNode {
   readonly shutDownAt?: number | undefined;
   /** When the reboot lock that it held before that boot expires. */
   readonly approvedUntil?: number | undefined;
-  /** When Corosync last formed a ring in this boot, if it exited before the exporter saw that. */
+  /**
+   * When a Corosync last ran in this boot that never responded to the exporter. It formed a ring
+   * and exited at once, or refused clients until it was ended.
+   */
   readonly ranUnobservedAt?: number | undefined;
 }
 

@@ -23,12 +23,29 @@ test.each([
     const detector = new CorosyncExitDetector({
       readChangeTime: async () => times.shift(),
     });
-    expect(await detector.hasStoppedCleanly({ up: true })).toBe(false);
-    expect(await detector.hasStoppedCleanly({ up: false, outage: 'stopped' })).toBe(
-      isClean,
-    );
+    expect(await detector.hasStoppedCleanly({ time: 2, up: true })).toBe(false);
+    expect(
+      await detector.hasStoppedCleanly({ time: 3, up: false, outage: 'stopped' }),
+    ).toBe(isClean);
   },
 );
+
+test('a missing PID file proves no clean stop if another Corosync has formed a ring since', async () => {
+  const times = [1, Number.NaN];
+  const detector = new CorosyncExitDetector({
+    readChangeTime: async () => times.shift(),
+  });
+  await detector.hasStoppedCleanly({ time: 2, up: true });
+  const offlineNode = { name: 'node1', ranUnobservedAt: 3 };
+  expect(
+    await detector.hasStoppedCleanly({
+      time: 4,
+      up: false,
+      outage: 'stopped',
+      offlineNode,
+    }),
+  ).toBe(false);
+});
 
 const listDepartures = (history: EventHistory) =>
   history.timeline.filter(isNodeDeparture).map((event) => describeEvent(event)[0]);
