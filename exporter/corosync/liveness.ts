@@ -6,7 +6,7 @@ import type { ClusterEvent } from '../model/event.ts';
  * How long Corosync must refuse clients before that is reported. Every start does so briefly.
  * It is shorter than the delay of `CorosyncDown`, so that the first notification has the cause.
  */
-const NOT_READY_AFTER_MS = 10_000;
+export const NOT_READY_AFTER_MS = 10_000;
 
 /**
  * Receives an event when Corosync starts or stops responding. `isInitialUp` is true if

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { StatusJsonV1 } from '../../exporter/http/api/status-v1.ts';
 import { useTransport } from '../lab/corosync-conf.ts';
-import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
+import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 
 let lab: Lab;
@@ -62,9 +62,12 @@ test('a Corosync whose own name resolves to 127.0.1.1 refuses clients, and the s
     });
   expect(lab.node(1).pid).toBeDefined();
   expect(await lab.readMembership(1)).toBeUndefined();
+  expect((await lab.exec(1, EXPORTER_PATH, ['doctor'])).stdout).toMatch(
+    /Corosync refuses clients\n.*journalctl -u corosync/,
+  );
 
   await lab.node(1).kill();
   await expect
     .poll(async () => (await readCorosyncDown())?.cause)
-    .not.toContain('refuses clients');
+    .toContain('and has exited');
 });

@@ -13,7 +13,7 @@ import {
   explainControlSocketFailure,
   sendControlRequest,
 } from '../control-socket.ts';
-import { readClusterOnce } from '../create-monitor.ts';
+import { createOneShotMonitor } from '../create-monitor.ts';
 import { findControlSocketDirectory } from '../running-exporter.ts';
 import { escapeControlCharacters, printAndExit } from '../terminal.ts';
 import { checkServiceBootId } from './boot-id.ts';
@@ -25,6 +25,7 @@ import {
   EXPORTER_SERVICE_NAME,
 } from './findings.ts';
 import { checkHistory } from './history.ts';
+import { readClusterAfterStart } from './read-after-start.ts';
 import { checkSettingsFile } from './settings-file.ts';
 import { checkWebServer } from './web-server.ts';
 
@@ -57,7 +58,7 @@ export async function runDoctor(
 ): Promise<void> {
   const user = demo ? DEMO_NOTE : checkUser();
   const directory = await findControlSocketDirectory(config, demo);
-  const state = await readClusterOnce(config, demo);
+  const state = await readClusterAfterStart(() => createOneShotMonitor(config, demo));
   const service = directory
     ? await checkService(config, directory, !demo && isServiceInstalled())
     : undefined;
