@@ -146,7 +146,7 @@ function suggestCommands(outage: CorosyncOutage): readonly string[] {
     case 'isolated':
       return ['# In a container, use --ipc=host.'];
     case 'full':
-      return ['df -h /dev/shm   # the exporter needs 19 MiB'];
+      return ['df -h /dev/shm   # the exporter needs 22 MiB'];
     case 'notReady':
       return [COROSYNC_UNREACHABLE_DESCRIPTIONS.notReady.command];
     case 'stopped':
