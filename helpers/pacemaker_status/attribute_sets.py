@@ -18,9 +18,12 @@ def merge_attribute_sets(sets: Iterable[Element], referable: Optional[Mapping[st
     """Returns the values of sets that are given in the order of the CIB. `referable` resolves the `id-ref` of a pair.
 
     Pacemaker prefers cib-bootstrap-options, then the higher score, then the later set. Within a set, the first pair wins.
+    The result can differ from Pacemaker's if a set has a rule.
     """
     ascending = list(sets)
-    # Rules are not evaluated. A set with a rule usually outranks a later set that applies at all other times.
+    # Rules are not evaluated. A set with a rule usually has a high score, but is an exception, such as for the night. So if
+    # any set has a rule, the sets are not ranked, and the last one wins, because it is taken for the one that applies at all
+    # other times.
     if all(each.find('rule') is None for each in ascending):
         ascending.sort(key=rank_attribute_set)
     values: Dict[str, str] = {}

@@ -21,12 +21,13 @@ export function readAttributeSets(
 /**
  * Merges sets that are given in the order of the CIB. Pacemaker prefers
  * `cib-bootstrap-options`, then the higher score, then the later set. Within a set, the first
- * pair wins.
+ * pair wins. The result can differ from Pacemaker's if a set has a rule.
  */
 export function mergeAttributeSets(sets: readonly XmlElement[]): NameValuePairs {
   const ascending = [...sets];
-  // Rules are not evaluated. A set with a rule usually outranks a later set that applies at
-  // all other times.
+  // Rules are not evaluated. A set with a rule usually has a high score, but is an exception,
+  // such as for the night. So if any set has a rule, the sets are not ranked, and the last one
+  // wins, because it is taken for the one that applies at all other times.
   if (!sets.some((set) => findChild(set, 'rule')))
     ascending.sort((a, b) => rankAttributeSet(a) - rankAttributeSet(b));
   const pairs = ascending.reverse().flatMap((set) => listChildren(set, 'nvpair'));
