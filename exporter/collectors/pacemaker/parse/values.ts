@@ -80,6 +80,24 @@ const CHARACTERS_BY_ENTITY: ReadonlyMap<string, string> = new Map([
   ['&amp;', '&'],
 ]);
 
-/** Returns an agent's exit reason. crm_mon escapes it twice, and the XML parser decodes it once. */
+const MAX_CODE_POINT = 0x10_ffff;
+
+/**
+ * Returns an agent's exit reason, with spaces for control characters. crm_mon escapes it twice,
+ * and the XML parser decodes it once. Since Pacemaker 2.1.8, a tab is escaped too, as `&#x09;`.
+ */
 export const parseExitReason = (text: string): string =>
-  text.replace(/&[a-z]+;/g, (entity) => CHARACTERS_BY_ENTITY.get(entity) ?? entity);
+  text
+    .replace(/&(?:[a-z]+|#\d+|#x[\da-fA-F]+);/g, decodeReference)
+    .replace(/\p{Cc}/gu, ' ');
+
+/** Decodes `&amp;`, `&#9;` or `&#x09;`. A reference that names no character stays as it is. */
+function decodeReference(reference: string): string {
+  if (!reference.startsWith('&#'))
+    return CHARACTERS_BY_ENTITY.get(reference) ?? reference;
+  // The leading zero turns `x09` into a hexadecimal number.
+  const codePoint = Number(`0${reference.slice(2, -1)}`);
+  if (codePoint > MAX_CODE_POINT) return reference;
+  const character = String.fromCodePoint(codePoint);
+  return /\p{Surrogate}/u.test(character) ? reference : character;
+}
