@@ -161,7 +161,8 @@ function addWhatForbidsRecovery(
   const onFail = task && state.source?.cib.findOnFail(resource.id, task);
   const forbidsRecovery =
     onFail === 'block' ||
-    onFail === 'stop' ||
+    // Pacemaker ignores this policy for a stop.
+    (onFail === 'stop' && task !== 'stop') ||
     (onFail === 'fence' && !state.fencingEnabled);
   return forbidsRecovery ? { ...failure, onFail } : failure;
 }

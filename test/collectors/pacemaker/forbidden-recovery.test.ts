@@ -5,11 +5,12 @@ import { findWhyResourceIsDown } from '../../../exporter/collectors/pacemaker/re
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { getResource, readRecordedXml } from './situation.ts';
 
-/** Explains why vip is down after a failed monitor. The arguments are parts of the CIB. */
+/** Explains why vip is down after a failed operation. The arguments are parts of the CIB. */
 function explain({
   managed = true,
   groupMeta = '',
   onFail = 'restart',
+  task = 'monitor',
   maintenance = false,
   fencingEnabled = true,
 }) {
@@ -22,7 +23,7 @@ function explain({
   const parsed = parsePacemakerStatus(
     status,
     `<configuration><resources><group id="web"><meta_attributes>${groupMeta}</meta_attributes>
-      <primitive id="vip"><operations><op name="start"/><op name="monitor" on-fail="${onFail}"/></operations></primitive>
+      <primitive id="vip"><operations><op name="start"/><op name="${task}" on-fail="${onFail}"/></operations></primitive>
     </group></resources></configuration>`,
   ) as PacemakerState;
   const vip = getResource(parsed, 'vip');
@@ -37,7 +38,7 @@ function explain({
         resource: 'vip',
         node,
         reason: 'not running',
-        task: 'monitor',
+        task,
       },
     ],
   };
@@ -68,6 +69,11 @@ test.each([
   ],
 ])('the cause of a failed resource begins with "%s"', (prefix, options) => {
   expect(explain(options).replace(/ on node\d.*/, '')).toBe(`${prefix}vip failed`);
+});
+
+test('on-fail=stop is no cause after a failed stop, for which Pacemaker ignores it', () => {
+  expect(explain({ task: 'stop', onFail: 'stop' })).toMatch(/^vip failed/);
+  expect(explain({ task: 'stop', onFail: 'block' })).toMatch(/^on-fail=block forbids/);
 });
 
 test('a ban is named before the failure that it keeps Pacemaker from recovering', () => {
