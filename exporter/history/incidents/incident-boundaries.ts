@@ -4,6 +4,7 @@ import {
   isNodeDeparture,
 } from '../../model/event.ts';
 import { isReturnFrom } from '../../model/node-departures.ts';
+import { getBeginning } from '../explaining/operation-times.ts';
 import { countEventsOfFinishedWork } from './planned-work.ts';
 
 /** An incident ends after this long without an event. */
@@ -37,7 +38,11 @@ export function divideEventsIntoIncidents(
 ): readonly (readonly ClusterEvent[])[] {
   const incidents: GrowingIncident[] = [];
   const incidentByOpenFault = new Map<ClusterEvent, GrowingIncident>();
+  // A demotion that belongs to no incident, as in a planned switchover, until the next promotion.
+  const demotionByResource = new Map<string, ClusterEvent>();
   for (const event of events) {
+    if (event.kind === 'promoted' || event.kind === 'available')
+      demotionByResource.delete(event.resource);
     const ended =
       'resource' in event
         ? []
@@ -52,6 +57,8 @@ export function divideEventsIntoIncidents(
       latest && continuesIncident(event, latest, ended.length > 0)
         ? latest
         : ended.at(-1)?.[1];
+    if (!incident && event.kind === 'demoted')
+      demotionByResource.set(event.resource, event);
     // A resource that starts, or a node that joins, does not open an incident.
     if (!incident && getEventImportance(event) <= 1) continue;
     if (!incident) {
@@ -72,6 +79,7 @@ export function divideEventsIntoIncidents(
       if (work.length > 0)
         incidents.splice(incidents.indexOf(incident), 0, { ...incident, events: work });
     }
+    addDemotionBeforeFailure(incident, event, demotionByResource);
     addEvent(incident, event);
     if (incident.openFaults.has(event)) incidentByOpenFault.set(event, incident);
   }
@@ -91,6 +99,19 @@ function addEvent(incident: GrowingIncident, event: ClusterEvent): void {
     hasRecoveredByResource.has(event.resource)
   )
     hasRecoveredByResource.set(event.resource, true);
+}
+
+/** If the event shows that a switchover has failed, adds the demotion with which it began. */
+function addDemotionBeforeFailure(
+  { events }: GrowingIncident,
+  event: ClusterEvent,
+  demotionByResource: Map<string, ClusterEvent>,
+): void {
+  if (event.kind !== 'failed' && event.kind !== 'unavailable') return;
+  const demotion = demotionByResource.get(event.resource);
+  demotionByResource.delete(event.resource);
+  if (!demotion || getBeginning(event) - demotion.time >= QUIET_PERIOD_MS) return;
+  events.splice(events.filter(({ time }) => time < demotion.time).length, 0, demotion);
 }
 
 const isFailure = (event: ClusterEvent): boolean =>
