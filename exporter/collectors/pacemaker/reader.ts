@@ -8,6 +8,7 @@ import type { ComponentStatusReader, ComponentStatusReadResult } from '../collec
 import { classifyDaemonWithoutStatus } from '../daemon.ts';
 import { ControllerTracker } from './controller-tracker.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
+import { assignFailuresToOutages } from './failed-promotions.ts';
 import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {
@@ -196,10 +197,13 @@ export class PacemakerStatusReader
     const parsed = parsePacemakerStatus(status, cib, this.#attributePattern, reasons);
     const state =
       parsed &&
-      addEventsMissingFromCrmMon(
-        this.#terminations.update(parsed, cib.terminatingNodeIds),
+      assignFailuresToOutages(
+        addEventsMissingFromCrmMon(
+          this.#terminations.update(parsed, cib.terminatingNodeIds),
+          this.#previousState,
+          this.#controllers.listUninterruptedNodes(parsed),
+        ),
         this.#previousState,
-        this.#controllers.listUninterruptedNodes(parsed),
       );
     this.#previousState = state;
     if (!state || haveSameGeneration(status, reasons ?? '')) return state;

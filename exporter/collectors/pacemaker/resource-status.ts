@@ -101,7 +101,7 @@ export function findWhyResourceIsDown(
   resource: PacemakerResource,
   state: PacemakerState,
 ): ResourceObstacle {
-  const { id, starting, cause } = resource;
+  const { id, starting, cause, failedPromotion } = resource;
   const event = findCurrentFailure(resource, state);
   const failure: ResourceObstacle | undefined = event && {
     kind: 'failed',
@@ -112,7 +112,8 @@ export function findWhyResourceIsDown(
   };
   if (starting.length > 0 || cause?.kind === 'soon') {
     // A restart after a failed monitor is the first attempt, not a retry.
-    if (failure && event?.task !== 'monitor') return { ...failure, kind: 'retrying' };
+    const isRetry = event?.task !== 'monitor' || failedPromotion !== undefined;
+    if (failure && isRetry) return { ...failure, kind: 'retrying' };
     return starting.length > 0
       ? { kind: 'starting', name: id, nodes: starting }
       : { kind: 'simulationPending' };
@@ -169,18 +170,26 @@ function addWhatForbidsRecovery(
 
 /**
  * Returns the operation failure that explains a resource's current state: the latest one on a
- * node with a failed instance, or else the last failure if no start has followed it.
+ * node with a failed instance, or else the last failure if no start has followed it. A start as
+ * a replica does not make up for a failed promotion.
  */
 function findCurrentFailure(
-  { id, active }: PacemakerResource,
+  resource: PacemakerResource,
   state: PacemakerState,
 ): ResourceFailureEvent | undefined {
-  const failedNodes = active.filter(({ failed }) => failed).map(({ node }) => node);
-  const event =
-    failedNodes.length > 0
-      ? findLastFailure(state, id, failedNodes)
-      : findLastStartOrFailure(state, id);
-  if (event?.kind !== 'failed') return undefined;
+  const { id, active, failedPromotion } = resource;
+  const failedNodes = active
+    .filter((each) => each.failed && !hasOnlyPastFailure(each, resource, state))
+    .map(({ node }) => node);
+  const hasFailedInstance = failedNodes.length > 0;
+  const event = hasFailedInstance
+    ? findLastFailure(state, id, failedNodes)
+    : findLastStartOrFailure(state, id);
+  if (event?.kind !== 'failed') return failedPromotion;
+  if (!hasFailedInstance && isPastFailure(event, resource)) return failedPromotion;
+  // An agent that hangs in a promotion often fails the demotion that follows, too.
+  if (failedPromotion && event.task === 'demote' && !resource.blocked)
+    return failedPromotion;
   // A refresh erases one node after the other, so a failure can outlast the start that followed it.
   const hasRecovered = state.vanishedInstances?.some(
     ({ resource, wasAvailable, vanishedAt }) =>
@@ -188,6 +197,42 @@ function findCurrentFailure(
   );
   return hasRecovered ? undefined : event;
 }
+
+/** Whether crm_mon shows a resource as failed, and not only because of a past failure. */
+export function hasCurrentFailure(
+  resource: PacemakerResource,
+  state: PacemakerState,
+): boolean {
+  if (!resource.failed) return false;
+  const instances = resource.active.filter(({ failed }) => failed);
+  return (
+    instances.length === 0 ||
+    !instances.every((each) => hasOnlyPastFailure(each, resource, state))
+  );
+}
+
+/**
+ * Whether an instance that is shown as failed has already recovered from its last failure. A
+ * change of role overwrites the record of that recovery, so crm_mon shows the failure again.
+ */
+function hasOnlyPastFailure(
+  { node, failureIgnored }: ResourceInstance,
+  resource: PacemakerResource,
+  state: PacemakerState,
+): boolean {
+  if (resource.blocked || !resource.managed || failureIgnored) return false;
+  const failure = findLastFailure(state, resource.id, [node]);
+  return failure !== undefined && isPastFailure(failure, resource);
+}
+
+/** Whether a failure of a promotable resource belongs to an earlier outage. */
+export const isPastFailure = (
+  { node, time, task }: ResourceFailureEvent,
+  { pastFailures = [] }: PacemakerResource,
+): boolean =>
+  pastFailures.some(
+    (each) => each.node === node && each.time === time && each.task === task,
+  );
 
 /**
  * Finds an active, unmanaged resource that must stop before the given one. Pacemaker never

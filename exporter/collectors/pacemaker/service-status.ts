@@ -10,6 +10,7 @@ import {
 import { findNodeByName } from './lookup.ts';
 import {
   findWhyResourceIsDown,
+  hasCurrentFailure,
   isAwaitingSimulationResult,
   isResourceStarting,
   isUnmanaged,
@@ -65,6 +66,8 @@ export interface PacemakerServiceStatus {
    * they do not explain. The longer alert delay for unmanaged resources then does not apply.
    */
   readonly hasManagedFault?: boolean;
+  /** Pacemaker is recovering from a failed start or promotion, which a reboot could disturb. */
+  readonly isRetrying?: boolean;
   /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
   readonly lacksPeerReport?: boolean;
   /** For the kind `failoverUnknown`, if waiting does not help: what makes a reboot possible. */
@@ -99,20 +102,25 @@ function createStatus(
 ): PacemakerServiceStatus {
   if (cause === undefined) return { kind };
   const { text: reason, command } = explainObstacleWithNextStep(cause);
-  return { kind, reason, command };
+  return {
+    kind,
+    reason,
+    command,
+    ...(cause.kind === 'retrying' && { isRetrying: true }),
+  };
 }
 
 function findFault(
   service: ResourcesOfService,
   state: PacemakerState,
 ): PacemakerServiceStatus | undefined {
-  const { resources, nodes } = service;
+  const { resources } = service;
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
     return { kind: 'duplicate' };
   const faulty = resources.filter(
     (each) =>
       each.blocked ||
-      each.failed ||
+      hasCurrentFailure(each, state) ||
       (isWantedButNotServing(each) && !isResourceStarting(each)),
   );
   const unmanagedIds = new Set(resources.filter(isUnmanaged).map(({ id }) => id));
@@ -130,9 +138,12 @@ function findFault(
     return findRunningStop(service) ?? createStatus('moving', cause);
   if (cause.kind === 'helperOutdated')
     return createStatus('stoppedForUnknownReason', cause);
-  const kind =
-    nodes.length === 0 && !resource.blocked ? 'stopped' : classifyFault(resource);
-  return { ...createStatus(kind, cause), hasManagedFault: managedFault !== undefined };
+  const kind = classifyFault(resource, service, state);
+  return {
+    ...createStatus(kind, cause),
+    hasManagedFault: managedFault !== undefined,
+    ...(resource.failed && resource.failedPromotion && { isRetrying: true }),
+  };
 }
 
 function isManagedFault(
@@ -149,13 +160,16 @@ function isManagedFault(
   );
 }
 
-function classifyFault({
-  blocked,
-  failed,
-  promotable,
-}: PacemakerResource): ServiceStatusKind {
+function classifyFault(
+  resource: PacemakerResource,
+  { nodes }: ResourcesOfService,
+  state: PacemakerState,
+): ServiceStatusKind {
+  const { blocked, failedPromotion, promotable } = resource;
   if (blocked) return 'blocked';
-  if (failed) return 'failed';
+  if (nodes.length === 0) return 'stopped';
+  // Each retry of a promotion leaves a failed instance for a moment. Another kind would be another alert.
+  if (hasCurrentFailure(resource, state) && !failedPromotion) return 'failed';
   return promotable ? 'unpromoted' : 'partial';
 }
 
@@ -178,14 +192,17 @@ function findRunningStop({
 }
 
 function findRunningStart(
-  { resources }: ResourcesOfService,
+  service: ResourcesOfService,
   state: PacemakerState,
   removedNodes: readonly string[],
 ): PacemakerServiceStatus | undefined {
-  const resource = resources.find(isResourceStarting);
+  const starting = service.resources.filter(isResourceStarting);
+  // In a promotable group, the retry can include the members before the one that has failed.
+  const resource = starting.find((each) => each.failedPromotion) ?? starting[0];
   if (resource === undefined) return undefined;
   const cause = findWhyResourceIsDown(resource, state);
-  if (cause.kind === 'retrying') return createStatus('stopped', cause);
+  if (cause.kind === 'retrying')
+    return createStatus(classifyFault(resource, service, state), cause);
   // The simulation leaves removed nodes out, and so predicts a start that the real
   // scheduler holds back until it has fenced them.
   const unfenced =

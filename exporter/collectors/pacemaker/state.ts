@@ -2,6 +2,7 @@ import type { CorosyncState } from '../../corosync/state.ts';
 import type { ComponentReading } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { ResourceObstacle } from './causes.ts';
+import type { ResourceFailureEvent } from './lookup.ts';
 import type { Cib } from './parse/cib.ts';
 import type { HostNodeByBundleContainer } from './parse/resources.ts';
 
@@ -220,6 +221,12 @@ export interface PacemakerResource {
    * yet.
    */
   readonly starting: readonly string[];
+  /** When the promotion that is in progress began, in milliseconds since the epoch. */
+  readonly promotingSince?: number | undefined;
+  /** The latest failed promotion, if the resource has had no working primary since. */
+  readonly failedPromotion?: ResourceFailureEvent | undefined;
+  /** The failures of a promotable resource after which it has had a working primary. */
+  readonly pastFailures?: readonly ResourceFailureEvent[];
   /**
    * The nodes on which the resource is active, or promoted, if there are more of them than
    * its configuration allows. Otherwise empty.

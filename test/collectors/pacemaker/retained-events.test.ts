@@ -38,6 +38,19 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
   ]);
 });
 
+test('a group in which Pacemaker retries the start of one member is partly running', () => {
+  const state = buildPacemaker(
+    [
+      buildResource('fs', ['node1'], { group: 'web' }),
+      buildResource('app', [], { group: 'web', starting: ['node1'] }),
+    ],
+    {
+      events: [{ kind: 'failed', time: 1, resource: 'app', node: 'node1', reason: '' }],
+    },
+  );
+  expect(assess(state).services[0]?.status.text).toBe('partly running');
+});
+
 test('only the failures of existing resources are kept', () => {
   const events = [
     { kind: 'started', time: 1, resource: 'web', node: 'node1' },

@@ -19,6 +19,7 @@ import {
   adoptRolesChangedByHand,
   dropFailedDuplicateInstances,
   dropMigrationSourceFromDuplicates,
+  findPromotionStart,
   indexOperationsByResourceAndNode,
   lacksRecurringMonitor,
   listFailCounts,
@@ -180,6 +181,7 @@ function completeResource(
     duplicates:
       duplicates.length === 0 && hasTooManyPromoted ? promotedNodes : duplicates,
     drbdResource: cib.getParameters(id).get('drbd_resource'),
+    promotingSince: findPromotionStart(resource, getOperations),
     lacksMonitor: lacksRecurringMonitor(resource, getOperations),
   };
 }

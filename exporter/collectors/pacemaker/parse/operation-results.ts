@@ -1,6 +1,6 @@
 import { groupByKeys } from '../../../util/group-by.ts';
 import { findLastStartOrFailure } from '../lookup.ts';
-import { isUnmanaged } from '../resource-status.ts';
+import { isResourceUnavailable, isUnmanaged } from '../resource-status.ts';
 import type {
   FailCount,
   PacemakerResource,
@@ -26,6 +26,8 @@ const OCF_RUNNING_PROMOTED = 8;
  * resource is degraded, or that the result is not yet known.
  */
 const OCF_DEGRADED = 190;
+/** The exit code that Pacemaker records for an operation that is still running. */
+const OCF_PENDING = 193;
 /**
  * The OCF exit codes after which Pacemaker does not retry a resource on that node: wrong
  * parameters, an unimplemented action, missing permissions or a missing program.
@@ -191,17 +193,34 @@ export function listPromotedNodes(
     .map(({ node }) => node);
 }
 
-/** Whether Pacemaker has started a resource on a node, but runs no recurring monitor there. */
-export const lacksRecurringMonitor = (
-  { id, managed, active }: PacemakerResource,
+/** Returns when the promotion that is in progress began, if there is one. */
+export function findPromotionStart(
+  { id, starting }: PacemakerResource,
   getOperations: OperationsByResourceAndNode,
-): boolean =>
+): number | undefined {
+  const pending = starting
+    .flatMap((node) => getOperations(id, node))
+    .find(({ task, rc }) => task === 'promote' && Number(rc) === OCF_PENDING);
+  return pending && readTime(pending);
+}
+
+/** Whether Pacemaker has started a resource on a node, but runs no recurring monitor there. */
+export function lacksRecurringMonitor(
+  resource: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
+): boolean {
+  const { id, managed, failed, active, starting } = resource;
   // Pacemaker cancels all monitors during maintenance.
-  managed &&
-  active.some(({ node }) => {
+  if (!managed) return false;
+  // It also cancels one for a stop or a change of role, and the monitors of the replicas can
+  // wait for the promotion.
+  const isChanging = starting.length > 0 || active.some(({ stopping }) => stopping);
+  if (isChanging || failed || isResourceUnavailable(resource)) return false;
+  return active.some(({ node }) => {
     const operations = getOperations(id, node);
     return operations.length > 0 && !operations.some(({ interval }) => interval);
   });
+}
 
 /**
  * Lists Pacemaker's fail count for each resource and node that has failures. If several

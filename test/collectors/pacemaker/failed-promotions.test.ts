@@ -1,0 +1,135 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import type { Problem } from '../../../exporter/model/problem.ts';
+import { buildCluster } from '../../support/states.ts';
+import { assess, formatIdentity } from './assess.ts';
+import { readRecordedXml } from './situation.ts';
+
+/**
+ * The recorded statuses of a database with two nodes, in their order:
+ *
+ * - `first`: node1 is being promoted.
+ * - `failed`: that has timed out.
+ * - `restarted`: node1 is a replica again.
+ * - `retry`: node2 is being promoted, which will time out too.
+ * - `repaired`: node1 is the primary. Both failures are still listed.
+ * - `switchover`: node1 is demoted, and node2 is being promoted. crm_mon shows both as failed.
+ * - `done`: node2 is the primary. crm_mon still shows node1 as failed.
+ *
+ * In `undemoted`, node1 is being promoted again, after its promotion and demotion have failed.
+ */
+type Phase =
+  | 'first'
+  | 'failed'
+  | 'restarted'
+  | 'retry'
+  | 'repaired'
+  | 'switchover'
+  | 'done'
+  | 'undemoted';
+
+/** A recorded status, or one with a change to its text. */
+type Step = Phase | readonly [Phase, (xml: string) => string];
+
+const DOWN = ['PacemakerResourceDown/unpromoted db'];
+const STARTING = ['PacemakerResourceStarting/starting db'];
+const VIP_WAITS = 'PacemakerResourceStarting/starting vip';
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** Passes the statuses to a new exporter, and returns the problems of resources in the last one. */
+async function replay(...steps: Step[]): Promise<readonly Problem[]> {
+  let files: Record<string, string> = {};
+  const reader = new PacemakerStatusReader((name) => ({
+    text: files[name] ?? '',
+    ageMs: 0,
+  }));
+  let state: PacemakerState | undefined;
+  for (const step of steps) {
+    const [phase, edit = (xml: string) => xml] =
+      typeof step === 'string' ? [step] : step;
+    const status = edit(readRecordedXml(`promotion-${phase}-status`));
+    files = { status, reasons: readRecordedXml(`promotion-${phase}-reasons`) };
+    vi.setSystemTime(`${/<last_update time="(.*?)"/.exec(status)?.[1]} UTC`);
+    state = (await reader.report(buildCluster())).state.pacemaker?.status;
+  }
+  const prediction = { blockedResources: [], failoverBlockers: [] };
+  return assess(state as PacemakerState, () => prediction).problems.filter(
+    ({ labels }) => labels.resource,
+  );
+}
+
+const listProblemsOfDb = async (...steps: Step[]): Promise<string[]> =>
+  (await replay(...steps))
+    .filter(({ labels }) => labels.resource === 'db')
+    .map(formatIdentity);
+
+test('the first promotion is a start, and lacks no monitor', async () => {
+  expect(await listProblemsOfDb('first')).toEqual(STARTING);
+});
+
+test.each<Phase>(['failed', 'restarted', 'retry'])(
+  'after a failed promotion, the phase "%s" is the same problem, and blocks reboots',
+  async (phase) => {
+    const problems = await replay('first', 'failed', phase);
+    expect(problems.map(formatIdentity)).toEqual([...DOWN, VIP_WAITS]);
+    expect(problems[0]?.cause).toMatch(/^db failed on node1 \(promote: Timed Out/);
+    expect(problems[0]?.blocksRebootOf).toContain('node1');
+  },
+);
+
+test.each<Phase>(['failed', 'restarted', 'retry'])(
+  'an exporter that starts in the phase "%s" finds the database down',
+  async (phase) => {
+    expect(await listProblemsOfDb(phase)).toEqual(DOWN);
+  },
+);
+
+test('a cleanup does not end the problem while there is no primary', async () => {
+  const cleanUp = (xml: string): string => xml.replace(/<failures>.*<\/failures>/s, '');
+  expect(
+    await listProblemsOfDb('failed', ['restarted', cleanUp], ['retry', cleanUp]),
+  ).toEqual(DOWN);
+});
+
+test('a failed demotion does not hide the failed promotion before it', async () => {
+  const [problem] = await replay('failed', 'undemoted');
+  expect(problem?.check.variant).toBe('unpromoted');
+  expect(problem?.cause).toMatch(/^db failed on node1 \(promote: .*retrying$/);
+});
+
+test('a switchover is a start, also if promotions failed in an earlier outage', async () => {
+  const problems = await replay('failed', 'retry', 'repaired', 'switchover');
+  expect(problems.map(formatIdentity)).toEqual([...STARTING, VIP_WAITS]);
+  expect(await listProblemsOfDb('failed', 'repaired', 'switchover', 'done')).toEqual(
+    [],
+  );
+});
+
+test('an exporter that starts during a switchover ignores the promotions that failed long before', async () => {
+  const predate = (xml: string): string =>
+    xml.replace(/(<failure .* )10:38/g, '$110:28');
+  const problems = await replay(['switchover', predate]);
+  expect(problems.map(formatIdentity)).toEqual([...STARTING, VIP_WAITS]);
+});
+
+test('a new failure counts, although that node has had an earlier one', async () => {
+  const postdate = (xml: string): string => xml.replaceAll('10:38:', '10:58:');
+  expect(
+    await listProblemsOfDb('repaired', ['failed', postdate], ['restarted', postdate]),
+  ).toEqual(DOWN);
+});
+
+test('an instance that Pacemaker has blocked stays a fault, although another one is the primary', async () => {
+  const block = (xml: string): string =>
+    xml.replace(
+      /blocked="false" managed="true" (failed="true")/,
+      'blocked="true" managed="false" $1',
+    );
+  expect(await listProblemsOfDb('repaired', ['done', block])).toEqual([
+    'PacemakerResourceDown/blocked db',
+  ]);
+});

@@ -1,0 +1,3 @@
+<reboot node="node1" complete="false"><uncertain resource="db" /></reboot>
+<proof node="node1" state="deferred" />
+<!-- 14 -->
