@@ -65,7 +65,12 @@ function isOldPromotion(
 ): boolean {
   const { promotingSince } = resource;
   if (task !== 'promote') return false;
-  if (promotingSince === undefined && hasFailedInstance(resource, node)) return false;
+  // Beside a working primary, an instance that Pacemaker leaves alone has recovered.
+  const isRecovering =
+    isResourceUnavailable(resource) ||
+    resource.active.some((each) => each.node === node && each.stopping);
+  if (promotingSince === undefined && hasFailedInstance(resource, node) && isRecovering)
+    return false;
   return (promotingSince ?? Date.now()) - (time + durationMs) > MAX_RETRY_DELAY_MS;
 }
 

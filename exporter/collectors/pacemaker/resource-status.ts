@@ -221,6 +221,9 @@ function hasOnlyPastFailure(
   state: PacemakerState,
 ): boolean {
   if (resource.blocked || !resource.managed || failureIgnored) return false;
+  // Beside a working primary, a start or promotion of a failed instance is a retry, not a switchover.
+  if (resource.starting.includes(node) && !isResourceUnavailable(resource))
+    return false;
   const failure = findLastFailure(state, resource.id, [node]);
   return failure !== undefined && isPastFailure(failure, resource);
 }

@@ -133,3 +133,23 @@ test('an instance that Pacemaker has blocked stays a fault, although another one
     'PacemakerResourceDown/blocked db',
   ]);
 });
+
+test('an exporter that starts beside a working primary ignores a promotion that failed long before', async () => {
+  const predate = (xml: string): string =>
+    xml.replace(/(<failure .* )10:38/g, '$110:28');
+  expect(await listProblemsOfDb(['done', predate])).toEqual([]);
+  expect(await listProblemsOfDb(['done', predate], ['switchover', predate])).toEqual(
+    STARTING,
+  );
+});
+
+test('the retry of a second primary stays a failure, although the first one works', async () => {
+  const promoteNode1 = (xml: string): string =>
+    xml.replace(
+      /role="Unpromoted"(.*)failed="true"/,
+      'role="Promoted"$1failed="false"',
+    );
+  expect(
+    await listProblemsOfDb('failed', 'repaired', ['switchover', promoteNode1]),
+  ).toEqual(['PacemakerResourceDown/failed db']);
+});
