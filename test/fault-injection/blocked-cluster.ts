@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startCpgClients } from '../lab/cpg-clients.ts';
 import { dropIncomingPackets, type RepairNetworkFault } from '../lab/link-faults.ts';
-import { editConfig } from './actions.ts';
 import type { Fault } from './fault.ts';
 
-/** The loss is random. Below this share, the run says nothing about a blocked cluster. */
+/** The faults vary. Below this share, the run says nothing about a blocked cluster. */
 const MIN_BLOCKED_SHARE = 0.5;
 
 let measureBlockedShare: () => number;
@@ -25,14 +24,12 @@ export const blockedByPacketLoss: Fault = {
     repairNetwork = await dropIncomingPackets(lab, { nodeid: 3, link: 0 }, 18);
   },
   async repair() {
-    requireBlockedShare(measureBlockedShare(), MIN_BLOCKED_SHARE);
+    requireBlockedShare(measureBlockedShare());
     await repairNetwork();
   },
 };
 
 const CRASH_INTERVAL_MS = 12_000;
-/** The clients wait for about eight seconds after each crash, and three of those exceed the deadline. */
-const MIN_BLOCKED_SHARE_IN_CRASH_LOOP = 0.2;
 
 let stopCrashLoop: () => Promise<void>;
 
@@ -40,6 +37,7 @@ let stopCrashLoop: () => Promise<void>;
 export const blockedByCrashLoop: Fault = {
   name: 'a crash loop of Corosync on one node blocks the clients of all nodes',
   links: 1,
+  tokenMs: 10_000,
   requiredAlerts: ['CorosyncSyncStuck node1', 'CorosyncSyncStuck node2'],
   allowedAlerts: [
     'CorosyncDown node3',
@@ -51,12 +49,9 @@ export const blockedByCrashLoop: Fault = {
   ],
   firesWithinSeconds: 200,
   resolvesWithinSeconds: 5 * 360,
-  prepare: (site) =>
-    editConfig(site, [1, 2, 3], (text) =>
-      text.replace('version: 2', '$&\n  token: 10000'),
-    ),
   async inject({ lab }) {
-    const measureShare = await startCpgClients(lab);
+    // The clients wait for about eight seconds after each crash, so few messages are five seconds late.
+    const measureShare = await startCpgClients(lab, { deadlineSeconds: 1 });
     let isOver = false;
     const loop = (async () => {
       while (!isOver) {
@@ -68,14 +63,14 @@ export const blockedByCrashLoop: Fault = {
       const share = measureShare();
       isOver = true;
       await loop;
-      requireBlockedShare(share, MIN_BLOCKED_SHARE_IN_CRASH_LOOP);
+      requireBlockedShare(share);
     };
   },
   repair: () => stopCrashLoop(),
 };
 
-function requireBlockedShare(share: number, minimum: number): void {
+function requireBlockedShare(share: number): void {
   const result = `The clients were blocked for ${Math.round(100 * share)} % of the time`;
-  if (share < minimum) throw new Error(`${result}, which is too little`);
+  if (share < MIN_BLOCKED_SHARE) throw new Error(`${result}, which is too little`);
   console.log(result);
 }

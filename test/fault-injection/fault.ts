@@ -13,6 +13,8 @@ export interface Fault extends ClusterStackOptions {
   readonly nodes?: number;
   /** The number of knet links. The default is two. */
   readonly links?: number;
+  /** The token timeout from the start. */
+  readonly tokenMs?: number;
   /** The alerts that must fire. If none is required, none may fire. */
   readonly requiredAlerts: readonly string[];
   /** The alerts that must fire after the repair, and not before it. */

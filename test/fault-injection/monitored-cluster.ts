@@ -31,6 +31,8 @@ export interface ClusterSetup
   readonly job?: object;
   /** The default is knet, with two links. */
   readonly transport?: 'udp' | 'udpu';
+  /** The token timeout from the start. It cannot be combined with another change of corosync.conf. */
+  readonly tokenMs?: number;
   /** The release whose alert rules Prometheus loads. The default is `current`. */
   readonly rules?: Release;
   /** Starts the Alertmanagers that Prometheus feeds, and returns their addresses. */
@@ -44,6 +46,9 @@ export interface MonitoredCluster {
   readonly recorder: AlertRecorder;
 }
 
+const setTokenTimeout = (ms: number) => (text: string) =>
+  text.replace('version: 2', `$&\n  token: ${ms}`);
+
 /** Starts a cluster, runs a test once Prometheus sees it healthy, and removes the cluster. */
 export async function withMonitoredCluster<T>(
   setup: ClusterSetup,
@@ -55,6 +60,7 @@ export async function withMonitoredCluster<T>(
     links: setup.links ?? (transport ? 1 : 2),
     ...(setup.twoNode && { configure: enableTwoNode }),
     ...(transport && { configure: useTransport(transport) }),
+    ...(setup.tokenMs && { configure: setTokenTimeout(setup.tokenMs) }),
     ...(qdevice && { configure: addQdevice }),
   });
   let recorder: AlertRecorder | undefined;
