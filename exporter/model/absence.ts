@@ -81,6 +81,8 @@ export interface AbsenceEvidence {
   readonly requestedOn?: string | undefined;
   /** The fencing was requested through the node attribute `terminate`. */
   readonly wasTerminateSet?: boolean | undefined;
+  /** A program such as dlm_controld asked for the fencing, so no operator has planned it. */
+  readonly wasRequestedByLibrary?: boolean | undefined;
   /** The node that executed the fencing had been absent too, as when a cluster starts without a node. */
   readonly hasFencerRestarted?: boolean | undefined;
 }

@@ -69,6 +69,7 @@ const FENCING_FIELDS: FieldValidators = {
   node: isString,
   requestedOn: optional(isString),
   wasTerminateSet: optional(isBoolean),
+  wasRequestedByLibrary: optional(isBoolean),
 };
 
 const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {

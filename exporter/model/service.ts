@@ -143,10 +143,12 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
   | {
       readonly kind: 'fenced' | 'fencingFailed';
       readonly by: string;
-      /** The node on which a program other than Pacemaker asked for the fencing. */
+      /** The node on which a program such as stonith_admin asked for the fencing. */
       readonly requestedOn?: string | undefined;
       /** The fencing was requested through the node attribute `terminate`. */
       readonly wasTerminateSet?: boolean | undefined;
+      /** A program such as dlm_controld asked for it. That is never shown as the reason. */
+      readonly wasRequestedByLibrary?: boolean | undefined;
     }
   /** Any other event, with its own text. `importance` has the scale of `describeEvent()`. */
   | {

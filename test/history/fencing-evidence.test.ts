@@ -214,6 +214,12 @@ test.each<[string, AbsenceEvidence, string[], number]>([
   ['had shut down', { ...SHUT_DOWN, requestedOn: 'node1' }, [], 0],
   ['had shut down, through terminate', { ...SHUT_DOWN, wasTerminateSet: true }, [], 0],
   ['had left a service behind', { ...SHUT_DOWN, requestedOn: 'node1' }, ['web'], 1],
+  [
+    'had shut down, by dlm_controld',
+    { ...SHUT_DOWN, wasRequestedByLibrary: true },
+    [],
+    1,
+  ],
   ['was running', { requestedOn: 'node1' }, [], 1],
 ])(
   'a requested fencing of a node whose Pacemaker %s is reported only if it can have interrupted something',
@@ -234,3 +240,9 @@ test.each<[string, AbsenceEvidence, string[], number]>([
     ).toHaveLength(count);
   },
 );
+
+test("dlm_controld's request is evidence, but no reason", () => {
+  const loss = explainLoss([{ ...fenced, wasRequestedByLibrary: true }]);
+  expect(loss.evidence?.wasRequestedByLibrary).toBe(true);
+  expect(describeEvent(loss)).toEqual(describeEvent(explainLoss([fenced])));
+});

@@ -44,7 +44,12 @@ const listEventsV1 = (events: readonly ClusterEvent[]): readonly object[] =>
     .filter(({ kind }) => !KINDS_AFTER_V1.has(kind))
     .map((event) => {
       if (event.kind === 'fenced')
-        return { ...event, requestedOn: undefined, wasTerminateSet: undefined };
+        return {
+          ...event,
+          requestedOn: undefined,
+          wasTerminateSet: undefined,
+          wasRequestedByLibrary: undefined,
+        };
       if (!('resource' in event)) return event;
       return {
         ...event,

@@ -84,13 +84,13 @@ function isFencedAfterCleanExit(
   if (event.kind !== 'membership' || event.evidence?.fencedBy === undefined)
     return false;
   const { evidence, time, resources = [] } = event;
-  const { failedStop, failedResource, requestedOn, wasTerminateSet } = evidence;
-  if (failedStop ?? failedResource) return true;
+  const { failedStop, failedResource, wasRequestedByLibrary } = evidence;
+  // dlm_controld has a node fenced whose Corosync exits while a lockspace is in use.
+  if (failedStop ?? failedResource ?? wasRequestedByLibrary) return true;
   const hadPacemakerStopped =
     evidence.wasShutdownRequested &&
     resources.every((id) => wasStoppedAround(id, time, events));
-  if (hadPacemakerStopped) return false;
-  return Boolean(requestedOn ?? wasTerminateSet) || !evidence.hasFencerRestarted;
+  return !hadPacemakerStopped && !evidence.hasFencerRestarted;
 }
 
 const wasStoppedAround = (

@@ -189,6 +189,7 @@ function collectEvidence(
       fencing && findUnrecoveredResource(sinceLastAbsence, hasOnFailFence),
     requestedOn: request?.requestedOn,
     wasTerminateSet: request?.wasTerminateSet,
+    wasRequestedByLibrary: request?.wasRequestedByLibrary,
     failedLinks:
       departure.evidence?.ownRecord === 'isolated'
         ? listFailedLinks(listRecent(RECENT_MS))

@@ -175,4 +175,7 @@ test.each([
   });
   const events = parseEvents(`<fence_history>${elements.join('')}</fence_history>`);
   expect(events.map((event) => event.requestedOn)).toEqual(nodes);
+  expect(events.some((event) => event.wasRequestedByLibrary)).toBe(
+    entries.join().includes('stonith-api'),
+  );
 });

@@ -41,10 +41,19 @@ export function readFencingEvents(
     if (!isSuccess(entry)) return { ...event, kind: 'fencingFailed' };
     const successes = successesByTarget.get(entry.target) ?? [];
     // If several programs have asked, sorting makes the choice independent of the listed order.
-    const [requestedOn] = listMergedRequests(entry, successes)
+    const requests = listMergedRequests(entry, successes);
+    const [requestedOn] = requests
       .flatMap((request) => findRequestingNode(request) ?? [])
       .sort();
-    return { ...event, kind: 'fenced', ...(requestedOn && { requestedOn }) };
+    const wasRequestedByLibrary = requests.some(({ client }) =>
+      LIBRARY_CLIENT.test(client ?? ''),
+    );
+    return {
+      ...event,
+      kind: 'fenced',
+      ...(requestedOn && { requestedOn }),
+      ...(wasRequestedByLibrary && { wasRequestedByLibrary }),
+    };
   });
 }
 
