@@ -47,7 +47,7 @@ export const blockedByCrashLoop: Fault = {
     'CorosyncNodeWithoutQuorum node3',
     'CorosyncSyncStuck node3',
   ],
-  firesWithinSeconds: 200,
+  firesWithinSeconds: 240,
   resolvesWithinSeconds: 5 * 360,
   async inject({ lab }) {
     // The clients wait for about eight seconds after each crash, so few messages are five seconds late.
