@@ -25,7 +25,7 @@ const LATE_TO_REJOIN = ['CorosyncNodeWithoutQuorum', 'CorosyncNodeMissing'];
 
 /**
  * Each cycle of flapQuorum() takes about 25 s, and blocks the clients of all nodes for eight of
- * them. This alert fires if enough consecutive reads fall into those membership changes.
+ * them. This alert fires if the cycles are quick enough to block half of the time.
  */
 const RECURRING_CHANGES = 'CorosyncSyncStuck';
 
@@ -242,6 +242,8 @@ export const corosyncFaults = {
       site.qdevices[0]?.kill('SIGKILL');
       startQdevice(site.lab, 1);
       await bootNodes(site, 2);
+      // corosync-qdevice on node2 has exited with its Corosync.
+      startQdevice(site.lab, 2);
     },
   },
   blockedByPacketLoss,
