@@ -150,6 +150,7 @@ for (const name of ['cluster', 'clusters']) {
       panels.push(
         value
           .replaceAll('$cluster', 'production')
+          .replaceAll('$__interval_ms', '60000')
           .replaceAll(/\$__(range|interval)/g, '1m'),
       );
     }
