@@ -65,10 +65,12 @@ function isOldPromotion(
 ): boolean {
   const { promotingSince } = resource;
   if (task !== 'promote') return false;
-  // Beside a working primary, an instance that Pacemaker leaves alone has recovered.
+  // Beside a working primary, a replica that Pacemaker leaves alone has recovered.
   const isRecovering =
     isResourceUnavailable(resource) ||
-    resource.active.some((each) => each.node === node && each.stopping);
+    resource.active.some(
+      (each) => each.node === node && (each.stopping || each.promoted),
+    );
   if (promotingSince === undefined && hasFailedInstance(resource, node) && isRecovering)
     return false;
   return (promotingSince ?? Date.now()) - (time + durationMs) > MAX_RETRY_DELAY_MS;

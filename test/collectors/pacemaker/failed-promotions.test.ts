@@ -153,3 +153,13 @@ test('the retry of a second primary stays a failure, although the first one work
     await listProblemsOfDb('failed', 'repaired', ['switchover', promoteNode1]),
   ).toEqual(['PacemakerResourceDown/failed db']);
 });
+
+test('an exporter that starts beside a working primary reports a failed second one, however long its recovery waits', async () => {
+  const failAsPrimary = (xml: string): string =>
+    xml
+      .replace(/(<failure .* )10:38/g, '$110:28')
+      .replace(/role="Unpromoted"(.*failed="true")/, 'role="Promoted"$1');
+  expect(await listProblemsOfDb(['done', failAsPrimary])).toEqual([
+    'PacemakerResourceDown/failed db',
+  ]);
+});
