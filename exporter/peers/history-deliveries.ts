@@ -4,7 +4,7 @@ import {
   getDepartureKind,
   isNodeDeparture,
 } from '../model/event.ts';
-import { getFencingReason } from '../model/fencing-reason.ts';
+import { getFencingEvidence } from '../model/fencing-reason.ts';
 import type { WireMembershipRecord, WirePeerHistory } from '../model/history-sync.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 import { memoizeByObjectIdentity } from '../util/memoize.ts';
@@ -106,6 +106,6 @@ const getItemKey = memoizeByObjectIdentity((item: HistoryItem): string => {
   if (isNodeDeparture(item)) return `${getEventId(item)} ${getDepartureKind(item)}`;
   if (item.kind === 'alert')
     return `${getEventId(item)} ${item.durationMs} ${item.summary}`;
-  const hasReason = getFencingReason(item) !== undefined;
-  return `${getEventId(item)} ${item.seen?.ring} ${hasReason}`;
+  const evidence = Object.keys(getFencingEvidence(item)).join();
+  return `${getEventId(item)} ${item.seen?.ring} ${evidence}`;
 });

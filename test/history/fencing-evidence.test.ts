@@ -168,20 +168,23 @@ test('the executor of a fencing is recognized by its name in Pacemaker', () => {
   expect(findEvidence(2)).toEqual({ fencedBy: 'node1' });
 });
 
+const NO_MEMBERSHIPS = {
+  departures: [],
+  joins: [],
+  quorumChanges: [],
+  rings: [],
+  clockOffsets: new Map(),
+  ringStartsById: new Map(),
+};
+
 test.each([
   ['a report of the same fencing', 9, { wasTerminateSet: true }],
   ['no later fencing', 12, {}],
 ])('a fencing without a reason takes that of %s', (_, seconds, reason) => {
-  const derived = {
-    departures: [],
-    joins: [],
-    quorumChanges: [],
-    rings: [],
-    clockOffsets: new Map(),
-    ringStartsById: new Map(),
-  };
   const stored = [fenced, { ...fenced, ...at(seconds), wasTerminateSet: true }];
-  expect(buildTimeline(derived, stored, undefined)).toEqual([{ ...fenced, ...reason }]);
+  expect(buildTimeline(NO_MEMBERSHIPS, stored, undefined)).toEqual([
+    { ...fenced, ...reason },
+  ]);
 });
 
 test.each([
@@ -245,4 +248,34 @@ test("dlm_controld's request is evidence, but no reason", () => {
   const loss = explainLoss([{ ...fenced, wasRequestedByLibrary: true }]);
   expect(loss.evidence?.wasRequestedByLibrary).toBe(true);
   expect(describeEvent(loss)).toEqual(describeEvent(explainLoss([fenced])));
+});
+
+const BY_LIBRARY = { ...fenced, wasRequestedByLibrary: true };
+
+test.each<[string, ClusterEvent, ClusterEvent]>([
+  ['only a peer lists it', fenced, BY_LIBRARY],
+  ['only this node lists it', BY_LIBRARY, fenced],
+  [
+    'an earlier release takes it for the reason',
+    BY_LIBRARY,
+    { ...fenced, requestedOn: 'node2' },
+  ],
+  [
+    'a peer dates it a second later',
+    fenced,
+    { ...BY_LIBRARY, time: fenced.time + 1000 },
+  ],
+])("dlm_controld's request is kept if %s", (_, own, ofPeer) => {
+  for (const isPeerFirst of [false, true]) {
+    const store = new HistoryStore();
+    const recorder = new ObservedEventRecorder(store, () => {});
+    const history = { events: [{ ...ofPeer, clock: 'peer' }], records: [] };
+    if (!isPeerFirst) recorder.recordServiceEvents([own]);
+    recorder.merge({ id: 2, name: 'node2' }, history, Date.now());
+    if (isPeerFirst) recorder.recordServiceEvents([own]);
+    const events = [...store.events].sort((a, b) => a.time - b.time);
+    expect(buildTimeline(NO_MEMBERSHIPS, events, undefined)).toMatchObject([
+      { kind: 'fenced', wasRequestedByLibrary: true },
+    ]);
+  }
 });

@@ -3,13 +3,21 @@ import type { ClusterEvent } from '../../exporter/model/event.ts';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import { HistoryDeliveries } from '../../exporter/peers/history-deliveries.ts';
 
-test('a fencing that a peer has sent is sent once more by the node that knows its reason', () => {
-  const peers = new Map([[1, { boot: 'a' } as NodeReportSharedWithPeers]]);
-  const fenced: ClusterEvent = { kind: 'fenced', time: 1, node: 'node3', by: 'node1' };
-  const news: ClusterEvent[] = [{ ...fenced, requestedOn: 'node2' }];
-  const deliveries = new HistoryDeliveries();
-  deliveries.record({ news: [fenced] }, peers);
-  expect(deliveries.listUndelivered({ news }, peers)).toEqual(news);
-  deliveries.record({ news }, peers);
-  expect(deliveries.listUndelivered({ news }, peers)).toEqual([]);
-});
+test.each([{ requestedOn: 'node2' }, { wasRequestedByLibrary: true }])(
+  'a fencing that a peer has sent is sent once more by the node that knows %o',
+  (evidence) => {
+    const peers = new Map([[1, { boot: 'a' } as NodeReportSharedWithPeers]]);
+    const fenced: ClusterEvent = {
+      kind: 'fenced',
+      time: 1,
+      node: 'node3',
+      by: 'node1',
+    };
+    const news: ClusterEvent[] = [{ ...fenced, ...evidence }];
+    const deliveries = new HistoryDeliveries();
+    deliveries.record({ news: [fenced] }, peers);
+    expect(deliveries.listUndelivered({ news }, peers)).toEqual(news);
+    deliveries.record({ news }, peers);
+    expect(deliveries.listUndelivered({ news }, peers)).toEqual([]);
+  },
+);

@@ -8,7 +8,7 @@ import {
   isNodeFailure,
   type RingTime,
 } from '../../model/event.ts';
-import { getFencingReason } from '../../model/fencing-reason.ts';
+import { addFencingEvidence, getFencingEvidence } from '../../model/fencing-reason.ts';
 import type { Node } from '../../model/node.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { bootId } from '../clock.ts';
@@ -195,10 +195,10 @@ export class ObservedEventRecorder {
 
   /** Adds the reason for a fencing to a known event. A peer of an earlier release sends none. */
   #addFencingReason(event: ClusterEvent): void {
-    const reason = getFencingReason(event);
-    const stored = reason && this.#store.findEvent(getEventId(event));
-    if (stored && !getFencingReason(stored))
-      this.#store.putEvent({ ...stored, ...reason });
+    const stored = this.#store.findEvent(getEventId(event));
+    if (!stored) return;
+    const completed = addFencingEvidence(stored, event);
+    if (completed !== stored) this.#store.putEvent(completed);
   }
 
   /** Updates a known event from a peer's version of it. */
@@ -206,7 +206,7 @@ export class ObservedEventRecorder {
     const stored = this.#store.findEvent(getEventId(event));
     // A node that was away finds events in Pacemaker's list, dated by a clock that it does not know.
     if (stored && isDatedBetter(event, stored))
-      this.#store.putEvent({ ...event, ...getFencingReason(stored) });
+      this.#store.putEvent({ ...event, ...getFencingEvidence(stored) });
     // A peer sends an alert again with its duration when it has ended.
     else if (event.kind === 'alert' && stored?.kind === 'alert')
       this.#updateAlert(stored, event);
