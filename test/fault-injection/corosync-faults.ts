@@ -227,6 +227,8 @@ export const corosyncFaults = {
     name: 'a hanging quorum device blocks a membership change',
     qdevice: true,
     requiredAlerts: ['CorosyncSyncStuck node1'],
+    // The lab's quorum server runs on node1.
+    overrides: { 'CorosyncOneVoteFromQuorumLoss node1': 'never' },
     firesWithinSeconds: 120,
     // The check fails until less than 90 s of the last three minutes were blocked.
     resolvesWithinSeconds: 90 + 90,
