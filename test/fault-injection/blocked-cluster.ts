@@ -38,16 +38,18 @@ export const blockedByCrashLoop: Fault = {
   name: 'a crash loop of Corosync on one node blocks the clients of all nodes',
   links: 1,
   tokenMs: 10_000,
-  requiredAlerts: ['CorosyncSyncStuck node1', 'CorosyncSyncStuck node2'],
+  // node2 is the last to see the token, so its waits are shorter, and can add up to less than half.
+  requiredAlerts: ['CorosyncSyncStuck node1'],
   allowedAlerts: [
     'CorosyncDown node3',
     'CorosyncNetworkTrouble',
     'CorosyncNodeDroppingOut',
     'CorosyncNodeVanished node3',
     'CorosyncNodeWithoutQuorum node3',
+    'CorosyncSyncStuck node2',
     'CorosyncSyncStuck node3',
   ],
-  firesWithinSeconds: 240,
+  firesWithinSeconds: 200,
   resolvesWithinSeconds: 5 * 360,
   async inject({ lab }) {
     // The clients wait for about eight seconds after each crash, so few messages are five seconds late.
