@@ -23,6 +23,7 @@ export const RELEASE_COMMITS = {
   '1.2.2': '271e25fa',
   '1.3.0': '34e42c33',
   '1.3.1': '3f052c5f',
+  '1.4.0': 'da84cc75',
 } as const;
 
 /** A published version of this project. */

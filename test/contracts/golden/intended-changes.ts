@@ -8,13 +8,7 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [
-  {
-    reason: 'A resource that is being promoted or stopped does not lack its monitor.',
-    scenario: /^pacemaker\/(promoting|edited)/,
-    path: /^state\.pacemaker\.resources\[\d+\]\.unwatched$/,
-  },
-];
+const intendedChanges: readonly IntendedChange[] = [];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>
