@@ -11,7 +11,7 @@ from .cib_edits import CibCopy
 from .influence import InfluenceGraph
 from .placement import ResourcePlacement, strip_instance_number
 from .system import run_tool, used_cpu_seconds
-from .transition import Action, describe_actions, group_by_subject, parse_transition
+from .transition import Action, describe_actions, group_by_subject, list_added_promotions, parse_transition
 
 # A search starts no further simulation after this CPU time.
 CPU_LIMIT_SECONDS = 7
@@ -235,17 +235,22 @@ class CauseSearch:
 
     def find_missing_instances(self) -> Iterator[Element]:
         """Yields clone instances that are stopped only because of a failure, or unpromoted only because of their score."""
-        for cause_kind, action_kind in (('failed', 'Start'), ('unfit', 'Promote')):
+        for cause_kind, list_gains in (('failed', self.list_added_instances), ('unfit', list_added_promotions)):
             repairs = [index for index, repair in enumerate(self.repairs) if repair.kind == cause_kind]
-            transition = self.simulate_repairs(repairs) if repairs else []
-            demoted = {action.subject for action in transition if action.kind == 'Demote'}
-            for action in transition:
-                is_additional = self.placement.serving_nodes.get(action.subject) and action.subject not in demoted
-                if not is_additional or action.kind != action_kind:
+            for action in list_gains(self.simulate_repairs(repairs) if repairs else []):
+                if not self.placement.serving_nodes.get(action.subject):
                     continue
                 # A repair can renumber the instances.
                 if action._replace(instance='') not in [each._replace(instance='') for each in self.simulate_repairs([])]:
                     yield Element(cause_kind, resource=action.subject, node=action.node)
+
+    def list_added_instances(self, transition: List[Action]) -> List[Action]:
+        """Returns the actions that bring a resource to a further node, unless it only leaves another node for that one."""
+        arrivals = [each for each in transition if each.kind in ('Start', 'Promote', 'Move')]
+        new = [each for each in arrivals if (each.node, each.subject) not in self.placement.active]
+        # If the new instance becomes the primary, its start is listed as a promotion, or as a move and another start.
+        growing = {each.subject for each in arrivals if each.kind == 'Start' or each.kind == 'Promote' and each in new}
+        return [each for each in new if each.subject in growing]
 
     def find_restarts_on_rejoin(self) -> Iterator[Element]:
         """Yields the clones that would restart on the other nodes when one node rejoins.

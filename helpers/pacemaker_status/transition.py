@@ -124,6 +124,12 @@ def remove_blocked_actions(actions: List[Action], graph: Element, resolve: Resou
     return executable + [each for each in stops if each.subject in blocked_resources]
 
 
+def list_added_promotions(transition: List[Action]) -> List[Action]:
+    """Returns the promotions that replace no other primary."""
+    demoted = {action.subject for action in transition if action.kind == 'Demote'}
+    return [action for action in transition if action.kind == 'Promote' and action.subject not in demoted]
+
+
 def group_by_subject(actions: Iterable[Action]) -> Dict[str, List[Action]]:
     """Returns the actions of each resource or fenced node."""
     groups: Dict[str, List[Action]] = {}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { explainObstacleWithNextStep } from '../../../exporter/collectors/pacemaker/causes.ts';
-import { expectedStatus } from './assess.ts';
+import { expectedStatus, formatIdentity } from './assess.ts';
 import { clone, primitive, Scheduler } from './scheduler.ts';
 
 // Checks the causes for clones and bundles, and some rare causes, with the real scheduler.
@@ -208,5 +208,17 @@ test('a resource that waits for a pending node is down, not starting', () => {
       nodes: ['node2'],
       pendingNodes: ['node2'],
     }),
+  );
+});
+
+test('a database is degraded if the node that it prefers as its primary cannot start it', () => {
+  const cluster = new Scheduler({
+    resources: clone('db-clone', database, { promotable: 'true' }),
+    attributes: { 1: { 'master-db': 10 }, 2: { 'master-db': 5 } },
+  });
+  cluster.exceedFailCount('db', 'node1');
+  cluster.settle();
+  expect(cluster.assess().problems.map(formatIdentity)).toContain(
+    'PacemakerCloneDegraded/stopped db node1',
   );
 });
