@@ -400,7 +400,7 @@ export function describeSingleObstacle(
       };
     case 'retrying': {
       const { text, firstStep } = describeFailure(cause, 'failed');
-      return readOnly(`${text}, and Pacemaker is retrying`, firstStep);
+      return readOnly(`${text}, and its recovery has not finished`, firstStep);
     }
 
     // Disabled resources

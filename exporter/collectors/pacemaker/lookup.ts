@@ -108,13 +108,23 @@ export const findLastStartOrFailure = (
 /** A failed operation of a resource, with the exit reason of its agent. */
 export type ResourceFailureEvent = Extract<ResourceManagerEvent, { kind: 'failed' }>;
 
+/** Lists the failures of one resource, the newest first. */
+export const listFailures = (state: WithEvents, id: string): ResourceFailureEvent[] =>
+  listResourceEvents(state, id).filter((event) => event.kind === 'failed');
+
+/** Whether a failure is in a list of the same resource's failures. */
+export const isAmongFailures = (
+  { node, time, task }: ResourceFailureEvent,
+  failures: readonly ResourceFailureEvent[] = [],
+): boolean =>
+  failures.some(
+    (each) => each.node === node && each.time === time && each.task === task,
+  );
+
 /** Finds the latest failure of a resource on any of the given nodes. */
 export const findLastFailure = (
   state: WithEvents,
   resource: string,
   nodes: readonly string[],
 ): ResourceFailureEvent | undefined =>
-  listResourceEvents(state, resource).find(
-    (event): event is ResourceFailureEvent =>
-      event.kind === 'failed' && nodes.includes(event.node),
-  );
+  listFailures(state, resource).find(({ node }) => nodes.includes(node));

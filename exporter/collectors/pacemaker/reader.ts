@@ -8,7 +8,6 @@ import type { ComponentStatusReader, ComponentStatusReadResult } from '../collec
 import { classifyDaemonWithoutStatus } from '../daemon.ts';
 import { ControllerTracker } from './controller-tracker.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
-import { assignFailuresToOutages } from './failed-promotions.ts';
 import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {
@@ -18,6 +17,7 @@ import {
   type PacemakerStatusFileReader,
   type StatusFileWithLiveness,
 } from './helper-client.ts';
+import { assignFailuresToOutages } from './outage-failures.ts';
 import { Cib } from './parse/cib.ts';
 import { parsePacemakerStatus } from './parse/crm-mon.ts';
 import { parseSavedServices } from './parse/settings.ts';
@@ -25,6 +25,7 @@ import {
   describeExceededSimulationLimit,
   parseSimulatedObstacles,
 } from './parse/simulation.ts';
+import { dropPastCauses } from './resource-status.ts';
 import { addEventsMissingFromCrmMon } from './retained-events.ts';
 import { listEventsWithServiceNames } from './services.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
@@ -195,16 +196,7 @@ export class PacemakerStatusReader
   ): PacemakerState | undefined {
     const cib = this.#parseConfiguration(configuration ?? '');
     const parsed = parsePacemakerStatus(status, cib, this.#attributePattern, reasons);
-    const state =
-      parsed &&
-      assignFailuresToOutages(
-        addEventsMissingFromCrmMon(
-          this.#terminations.update(parsed, cib.terminatingNodeIds),
-          this.#previousState,
-          this.#controllers.listUninterruptedNodes(parsed),
-        ),
-        this.#previousState,
-      );
+    const state = parsed && this.#addEarlierObservations(parsed, cib);
     this.#previousState = state;
     if (!state || haveSameGeneration(status, reasons ?? '')) return state;
     return {
@@ -213,6 +205,15 @@ export class PacemakerStatusReader
       exceededSimulationLimit: describeExceededSimulationLimit(reasons ?? ''),
       isHelperOutdated: reasons === undefined,
     };
+  }
+
+  #addEarlierObservations(parsed: PacemakerState, cib: Cib): PacemakerState {
+    const state = addEventsMissingFromCrmMon(
+      this.#terminations.update(parsed, cib.terminatingNodeIds),
+      this.#previousState,
+      this.#controllers.listUninterruptedNodes(parsed),
+    );
+    return dropPastCauses(assignFailuresToOutages(state, this.#previousState));
   }
 
   #readPrediction(

@@ -3,6 +3,8 @@ import {
   findLastFailure,
   findLastStartOrFailure,
   findNodeByName,
+  findResourceById,
+  isAmongFailures,
   isCommandLineBan,
   listBans,
   listPrimitivesByOwnOrParentId,
@@ -20,6 +22,10 @@ export const isFenceDevice = ({ agent }: Pick<PacemakerResource, 'agent'>): bool
 /** Whether a resource is the connection to a Pacemaker remote node or guest node. */
 export const isRemoteNodeConnection = ({ agent, bundle }: PacemakerResource): boolean =>
   agent === 'ocf:pacemaker:remote' && bundle === undefined;
+
+/** Whether a resource is part of a clone or bundle, and so can have several instances. */
+export const isCloned = ({ clone, bundle }: PacemakerResource): boolean =>
+  (clone ?? bundle) !== undefined;
 
 /**
  * Whether the operator has made a resource unmanaged. Blocked resources are excluded,
@@ -90,6 +96,19 @@ export function isResourceConfirmedDown(
 }
 
 /**
+ * Whether a resource is down, and not because of maintenance. After a refresh, a running resource
+ * looks stopped until it has been probed. Only the simulation can confirm that it is down, and
+ * during maintenance, the simulation starts nothing.
+ */
+export const isUnableToRun = (
+  resource: PacemakerResource,
+  state: PacemakerState,
+): boolean =>
+  resource.managed &&
+  isResourceConfirmedDown(resource, state) &&
+  !isCausedByMaintenance(findWhyResourceIsDown(resource, state));
+
+/**
  * Whether the reason for a stopped resource is only a placeholder, because the simulation is
  * still running or pacemaker-status is too old to provide one.
  */
@@ -101,18 +120,12 @@ export function findWhyResourceIsDown(
   resource: PacemakerResource,
   state: PacemakerState,
 ): ResourceObstacle {
-  const { id, starting, cause, failedPromotion } = resource;
+  const { id, active, blocked, starting, cause, outageFailure } = resource;
   const event = findCurrentFailure(resource, state);
-  const failure: ResourceObstacle | undefined = event && {
-    kind: 'failed',
-    name: id,
-    nodes: [event.node],
-    detail: event.reason,
-    isRemoteConnection: isRemoteNodeConnection(resource),
-  };
+  const failure = event && createFailureObstacle(state, id, event.node, event.reason);
   if (starting.length > 0 || cause?.kind === 'soon') {
-    // A restart after a failed monitor is the first attempt, not a retry.
-    const isRetry = event?.task !== 'monitor' || failedPromotion !== undefined;
+    // For a resource that is no clone, the restart after a failed monitor is an ordinary start.
+    const isRetry = event?.task !== 'monitor' || outageFailure !== undefined;
     if (failure && isRetry) return { ...failure, kind: 'retrying' };
     return starting.length > 0
       ? { kind: 'starting', name: id, nodes: starting }
@@ -121,9 +134,7 @@ export function findWhyResourceIsDown(
   const known =
     (cause?.kind === 'timeout' ? undefined : cause) ??
     failure ??
-    (resource.blocked
-      ? findUnmanagedDependentBlockingStop(resource, state)
-      : undefined) ??
+    (blocked ? findUnmanagedDependentBlockingStop(resource, state) : undefined) ??
     cause;
   if (known?.kind === 'failed' && known.name === id)
     return addWhatForbidsRecovery(known, resource, state);
@@ -131,11 +142,26 @@ export function findWhyResourceIsDown(
   if (state.exceededSimulationLimit)
     return { kind: 'simulationLimit', detail: state.exceededSimulationLimit };
   if (state.isHelperOutdated) return { kind: 'helperOutdated' };
-  return { kind: state.isSimulationPending ? 'simulationPending' : 'noNode' };
+  // The simulation takes a former primary for serving until it has stopped, and gives no cause.
+  const isChanging =
+    state.isSimulationPending || active.some(({ stopping }) => stopping);
+  return { kind: isChanging ? 'simulationPending' : 'noNode' };
 }
 
+/** Returns the obstacle which states that a resource has failed on a node, and why. */
+export const createFailureObstacle = (
+  state: PacemakerState,
+  name: string,
+  node: string,
+  detail = findLastFailure(state, name, [node])?.reason ?? '',
+): ResourceObstacle => {
+  const resource = findResourceById(state, name);
+  const isRemoteConnection = resource !== undefined && isRemoteNodeConnection(resource);
+  return { kind: 'failed', name, nodes: [node], detail, isRemoteConnection };
+};
+
 /** Adds to a resource's own failure the setting that keeps Pacemaker from recovering it. */
-function addWhatForbidsRecovery(
+export function addWhatForbidsRecovery(
   failure: ResourceObstacle,
   resource: PacemakerResource,
   state: PacemakerState,
@@ -169,27 +195,24 @@ function addWhatForbidsRecovery(
 }
 
 /**
- * Returns the operation failure that explains a resource's current state: the latest one on a
- * node with a failed instance, or else the last failure if no start has followed it. A start as
- * a replica does not make up for a failed promotion.
+ * Returns the operation failure that explains a resource's current state. For a clone that is
+ * down, but not blocked, that is the failure of this outage. Otherwise it is the latest one on a
+ * node with a failed instance, or else the last failure if no start has followed it.
  */
 function findCurrentFailure(
   resource: PacemakerResource,
   state: PacemakerState,
 ): ResourceFailureEvent | undefined {
-  const { id, active, failedPromotion } = resource;
-  const failedNodes = active
-    .filter((each) => each.failed && !hasOnlyPastFailure(each, resource, state))
-    .map(({ node }) => node);
-  const hasFailedInstance = failedNodes.length > 0;
+  const { id, active, blocked, outageFailure, pastFailures } = resource;
+  if (outageFailure && !blocked) return outageFailure;
+  const failedNodes = active.filter(({ failed }) => failed).map(({ node }) => node);
+  const hasFailedInstance =
+    failedNodes.length > 0 && hasCurrentFailure(resource, state);
   const event = hasFailedInstance
     ? findLastFailure(state, id, failedNodes)
     : findLastStartOrFailure(state, id);
-  if (event?.kind !== 'failed') return failedPromotion;
-  if (!hasFailedInstance && isPastFailure(event, resource)) return failedPromotion;
-  // An agent that hangs in a promotion often fails the demotion that follows, too.
-  if (failedPromotion && event.task === 'demote' && !resource.blocked)
-    return failedPromotion;
+  if (event?.kind !== 'failed') return undefined;
+  if (!hasFailedInstance && isAmongFailures(event, pastFailures)) return undefined;
   // A refresh erases one node after the other, so a failure can outlast the start that followed it.
   const hasRecovered = state.vanishedInstances?.some(
     ({ resource, wasAvailable, vanishedAt }) =>
@@ -198,44 +221,30 @@ function findCurrentFailure(
   return hasRecovered ? undefined : event;
 }
 
-/** Whether crm_mon shows a resource as failed, and not only because of a past failure. */
+/** Lists the nodes on which crm_mon shows an instance as failed, as it does until its restart has ended. */
+export function listFailedNodes(
+  { id, failed, active, starting }: PacemakerResource,
+  state: PacemakerState,
+): string[] {
+  if (!failed) return [];
+  const nodes = active.filter((each) => each.failed).map(({ node }) => node);
+  const restarting = starting.filter((node) => findLastFailure(state, id, [node]));
+  return [...new Set([...nodes, ...restarting])];
+}
+
+/**
+ * Whether crm_mon shows a resource as failed, and not only because of a past failure. The next
+ * operation on a node overwrites the record of a recovery, so crm_mon shows the failure again.
+ */
 export function hasCurrentFailure(
   resource: PacemakerResource,
   state: PacemakerState,
 ): boolean {
-  if (!resource.failed) return false;
-  const instances = resource.active.filter(({ failed }) => failed);
-  return (
-    instances.length === 0 ||
-    !instances.every((each) => hasOnlyPastFailure(each, resource, state))
-  );
+  const { id, failed, managed, active, pastFailures } = resource;
+  if (!managed || active.some((each) => each.failureIgnored)) return failed;
+  const failure = findLastFailure(state, id, listFailedNodes(resource, state));
+  return failed && !(failure && isAmongFailures(failure, pastFailures));
 }
-
-/**
- * Whether an instance that is shown as failed has already recovered from its last failure. A
- * change of role overwrites the record of that recovery, so crm_mon shows the failure again.
- */
-function hasOnlyPastFailure(
-  { node, failureIgnored }: ResourceInstance,
-  resource: PacemakerResource,
-  state: PacemakerState,
-): boolean {
-  if (resource.blocked || !resource.managed || failureIgnored) return false;
-  // Beside a working primary, a start or promotion of a failed instance is a retry, not a switchover.
-  if (resource.starting.includes(node) && !isResourceUnavailable(resource))
-    return false;
-  const failure = findLastFailure(state, resource.id, [node]);
-  return failure !== undefined && isPastFailure(failure, resource);
-}
-
-/** Whether a failure of a promotable resource belongs to an earlier outage. */
-export const isPastFailure = (
-  { node, time, task }: ResourceFailureEvent,
-  { pastFailures = [] }: PacemakerResource,
-): boolean =>
-  pastFailures.some(
-    (each) => each.node === node && each.time === time && each.task === task,
-  );
 
 /**
  * Finds an active, unmanaged resource that must stop before the given one. Pacemaker never
@@ -304,6 +313,25 @@ export function addStatusDetailsToObstacle(
     waitsFor: isOwn ? undefined : name,
     isRemoteConnection: isRemoteNodeConnection(subject),
   };
+}
+
+/**
+ * Corrects the cause of the resources that wait for a start or promotion in progress. If that
+ * node has a past failure, the simulation takes the operation for failed.
+ */
+export function dropPastCauses(state: PacemakerState): PacemakerState {
+  const startingIds = new Set(
+    state.resources
+      .filter((each) => each.starting.length > 0 && !each.outageFailure)
+      .filter((each) => each.failed && !hasCurrentFailure(each, state))
+      .map(({ id }) => id),
+  );
+  const resources = state.resources.map((resource) => {
+    const { kind, name = '', others = [] } = resource.cause ?? {};
+    const isPast = kind === 'failed' && others.length === 0 && startingIds.has(name);
+    return isPast ? { ...resource, cause: { kind: 'soon' as const } } : resource;
+  });
+  return { ...state, resources };
 }
 
 /** Returns the detail of an obstacle. For a failure, that is its result and the agent's exit reason. */

@@ -9,12 +9,16 @@ import {
 } from './failover-status.ts';
 import { findNodeByName } from './lookup.ts';
 import {
+  addWhatForbidsRecovery,
+  createFailureObstacle,
   findWhyResourceIsDown,
   hasCurrentFailure,
   isAwaitingSimulationResult,
+  isCloned,
   isResourceStarting,
   isUnmanaged,
   isWantedButNotServing,
+  listFailedNodes,
   listInstancesServingClients,
 } from './resource-status.ts';
 import type { ResourcesOfService } from './service-groups.ts';
@@ -32,6 +36,8 @@ export type ServiceStatusKind =
   | 'failed'
   | 'partial'
   | 'unpromoted'
+  // One instance has failed, and another one serves the clients.
+  | 'degraded'
   // Pacemaker is working on it.
   | 'starting'
   | 'moving'
@@ -66,7 +72,7 @@ export interface PacemakerServiceStatus {
    * they do not explain. The longer alert delay for unmanaged resources then does not apply.
    */
   readonly hasManagedFault?: boolean;
-  /** Pacemaker is recovering from a failed start or promotion, which a reboot could disturb. */
+  /** Pacemaker is recovering from a failed operation, which a reboot could disturb. */
   readonly isRetrying?: boolean;
   /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
   readonly lacksPeerReport?: boolean;
@@ -117,9 +123,14 @@ function findFault(
   const { resources } = service;
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
     return { kind: 'duplicate' };
+  if (isServedDespiteFailures(service, state)) {
+    const [failure] = listInstanceFailures(service, state);
+    return failure && createStatus('degraded', failure);
+  }
   const faulty = resources.filter(
     (each) =>
       each.blocked ||
+      each.outageFailure ||
       hasCurrentFailure(each, state) ||
       (isWantedButNotServing(each) && !isResourceStarting(each)),
   );
@@ -142,9 +153,39 @@ function findFault(
   return {
     ...createStatus(kind, cause),
     hasManagedFault: managedFault !== undefined,
-    ...(resource.failed && resource.failedPromotion && { isRetrying: true }),
+    ...(resource.failed &&
+      resource.outageFailure?.task === 'promote' && { isRetrying: true }),
   };
 }
+
+/** Whether a clone or bundle serves its clients from a node on which no instance has failed. */
+function isServedDespiteFailures(
+  { resources }: ResourcesOfService,
+  state: PacemakerState,
+): boolean {
+  // No instance of a globally unique clone can stand in for another.
+  if (resources.some((each) => !isCloned(each) || each.isUnique || each.blocked))
+    return false;
+  const failedNodes = resources.flatMap((each) => listFailedNodes(each, state));
+  return resources.every(
+    (each) =>
+      (each.disabled && each.active.length === 0) ||
+      listInstancesServingClients(each).some(
+        ({ node, stopping }) => !stopping && !failedNodes.includes(node),
+      ),
+  );
+}
+
+/** Lists the failure of each instance of a service that has failed, or is restarting. */
+export const listInstanceFailures = (
+  { resources }: ResourcesOfService,
+  state: PacemakerState,
+): ResourceObstacle[] =>
+  resources.flatMap((resource) =>
+    listFailedNodes(resource, state)
+      .map((node) => createFailureObstacle(state, resource.id, node))
+      .map((obstacle) => addWhatForbidsRecovery(obstacle, resource, state)),
+  );
 
 function isManagedFault(
   resource: PacemakerResource,
@@ -165,11 +206,12 @@ function classifyFault(
   { nodes }: ResourcesOfService,
   state: PacemakerState,
 ): ServiceStatusKind {
-  const { blocked, failedPromotion, promotable } = resource;
+  const { blocked, outageFailure, promotable } = resource;
   if (blocked) return 'blocked';
   if (nodes.length === 0) return 'stopped';
   // Each retry of a promotion leaves a failed instance for a moment. Another kind would be another alert.
-  if (hasCurrentFailure(resource, state) && !failedPromotion) return 'failed';
+  if (hasCurrentFailure(resource, state) && outageFailure?.task !== 'promote')
+    return 'failed';
   return promotable ? 'unpromoted' : 'partial';
 }
 
@@ -196,9 +238,7 @@ function findRunningStart(
   state: PacemakerState,
   removedNodes: readonly string[],
 ): PacemakerServiceStatus | undefined {
-  const starting = service.resources.filter(isResourceStarting);
-  // In a promotable group, the retry can include the members before the one that has failed.
-  const resource = starting.find((each) => each.failedPromotion) ?? starting[0];
+  const resource = service.resources.find(isResourceStarting);
   if (resource === undefined) return undefined;
   const cause = findWhyResourceIsDown(resource, state);
   if (cause.kind === 'retrying')

@@ -8,14 +8,12 @@ import type {
 } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { formatListWithIsOrAre } from '../../util/text.ts';
-import { isCausedByMaintenance } from './causes.ts';
 import { findResourceById } from './lookup.ts';
 import { getCompleteRebootSimulation } from './reboot-simulation.ts';
 import {
-  findWhyResourceIsDown,
   isFenceDevice,
-  isResourceConfirmedDown,
   isResourceUnavailable,
+  isUnableToRun,
 } from './resource-status.ts';
 import { getServiceName, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
@@ -39,6 +37,7 @@ export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
   failed: { level: 'bad', text: 'failed' },
   partial: { level: 'bad', text: 'partly running' },
   unpromoted: { level: 'bad', text: 'not promoted' },
+  degraded: { level: 'warning', text: 'has a failed instance', failover: 'unknown' },
   starting: { level: 'warning', text: 'starting' },
   moving: { level: 'warning', text: 'moving' },
   disabled: { level: 'off', text: 'disabled' },
@@ -199,16 +198,11 @@ function findCloneState(
   resource: PacemakerResource,
   state: PacemakerState,
 ): HaServiceResource['cloneState'] {
-  const { active, starting, managed } = resource;
+  const { active, starting } = resource;
   if (active.length > 0)
     return active.every(({ failed }) => failed) ? 'down' : 'serving';
   if (starting.length > 0) return 'down';
-  // After a refresh, running instances look stopped until they have been probed.
-  const isConfirmed =
-    managed &&
-    isResourceConfirmedDown(resource, state) &&
-    !isCausedByMaintenance(findWhyResourceIsDown(resource, state));
-  return isConfirmed ? 'down' : undefined;
+  return isUnableToRun(resource, state) ? 'down' : undefined;
 }
 
 const describeNode = ({

@@ -221,11 +221,11 @@ export interface PacemakerResource {
    * yet.
    */
   readonly starting: readonly string[];
-  /** When the promotion that is in progress began, in milliseconds since the epoch. */
-  readonly promotingSince?: number | undefined;
-  /** The latest failed promotion, if the resource has had no working primary since. */
-  readonly failedPromotion?: ResourceFailureEvent | undefined;
-  /** The failures of a promotable resource after which it has had a working primary. */
+  /** When the oldest operation that is in progress began, in milliseconds since the epoch. */
+  readonly busySince?: number | undefined;
+  /** For a clone or bundle that is down: the latest failure of this outage. A promotion's comes first. */
+  readonly outageFailure?: ResourceFailureEvent | undefined;
+  /** The failures of a clone or bundle after which it has served its clients. */
   readonly pastFailures?: readonly ResourceFailureEvent[];
   /**
    * The nodes on which the resource is active, or promoted, if there are more of them than

@@ -1,15 +1,13 @@
 import { listModeChange, type OperatorEvent } from '../../model/operator-event.ts';
 import type { ObservedChange } from '../../model/service.ts';
-import { isCausedByMaintenance } from './causes.ts';
 import {
   findLastStartOrFailure,
   findNodeByName,
   listResourceEvents,
 } from './lookup.ts';
 import {
-  findWhyResourceIsDown,
   isFenceDevice,
-  isResourceConfirmedDown,
+  isUnableToRun,
   listInstancesServingClients,
 } from './resource-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
@@ -74,15 +72,6 @@ export class StatusChangeDetector {
       : [];
   }
 }
-
-/**
- * After a refresh, a running resource looks stopped until it has been probed. Only the simulation
- * can confirm that it is down, and during maintenance, the simulation starts nothing.
- */
-const isUnableToRun = (resource: PacemakerResource, state: PacemakerState): boolean =>
-  resource.managed &&
-  isResourceConfirmedDown(resource, state) &&
-  !isCausedByMaintenance(findWhyResourceIsDown(resource, state));
 
 /**
  * Returns when a monitor has just found an unmanaged resource stopped. Pacemaker counts that as

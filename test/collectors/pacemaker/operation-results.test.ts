@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks.ts';
 import {
-  adoptRolesChangedByHand,
+  adoptRolesFromMonitors,
   listFailCounts,
   markFailuresIgnoredByOnFail,
 } from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
@@ -31,13 +31,13 @@ test('a promotion by hand is no fault, also while the other instance is unchange
     { node: 'node2', promoted: false },
   ];
   const db = buildResource('db', ['node1*'], { managed: false, failed: true, active });
-  expect(adoptRolesChangedByHand(db, () => [monitor(8)]).failed).toBe(false);
+  expect(adoptRolesFromMonitors(db, () => [monitor(8)]).failed).toBe(false);
 });
 
 test('a failed start of an unmanaged database is no change of its role', () => {
   const active = [{ node: 'node1', promoted: true, failed: true }];
   const db = buildResource('db', ['node1*'], { managed: false, failed: true, active });
-  expect(adoptRolesChangedByHand(db, () => [{ task: 'start', rc: '1' }]).failed).toBe(
+  expect(adoptRolesFromMonitors(db, () => [{ task: 'start', rc: '1' }]).failed).toBe(
     true,
   );
 });

@@ -32,7 +32,7 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
     'starting: sap is starting on node1',
     'on no online node: sap failed on node1 (start: error)',
     'on no online node: sap failed on node1 (start: error)',
-    'on no online node: sap failed on node1 (start: error), and Pacemaker is retrying',
+    'on no online node: sap failed on node1 (start: error), and its recovery has not finished',
     'can fail over: undefined',
     'starting: sap is starting on node2',
   ]);

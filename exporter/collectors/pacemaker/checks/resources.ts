@@ -104,7 +104,7 @@ export const PacemakerCloneNotInterleaved = defineCheck({
   find: ({ riskProblems }) => riskProblems,
 });
 
-/** Fails when one instance of a clone is stopped or cannot be promoted, while the others work. */
+/** Fails when one instance of a clone has failed, is stopped or cannot be promoted, while the others work. */
 export const PacemakerCloneDegraded = defineCheckVariants(
   {
     id: 'PacemakerCloneDegraded',
@@ -114,9 +114,9 @@ export const PacemakerCloneDegraded = defineCheckVariants(
     labels: ['resource', 'node'],
     impact: 'The other instances continue, with less redundancy.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    needs: ['riskProblems'],
+    needs: ['riskProblems', 'serviceProblems'],
     needsToResolve: ['simulation'],
-    find: ({ riskProblems }) => riskProblems,
+    find: ({ riskProblems, serviceProblems }) => [...serviceProblems, ...riskProblems],
   },
   {
     stopped: {
@@ -126,6 +126,12 @@ export const PacemakerCloneDegraded = defineCheckVariants(
     unpromoted: {
       summary: '{resource} is not promoted on {node}',
       legacy: ['{resource}', 'is not promoted on a node'],
+    },
+    failed: {
+      // During a planned start or stop, crm_mon can also show a failure that is over.
+      summary: '{resource} is marked as failed on {node}',
+      rebootRefusal: { kind: 'harmful', permanent: false },
+      legacy: ['{resource}', 'is failing'],
     },
   },
 );

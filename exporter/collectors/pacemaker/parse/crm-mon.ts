@@ -16,10 +16,10 @@ import {
   readFenceTargets,
 } from './fence-devices.ts';
 import {
-  adoptRolesChangedByHand,
+  adoptRolesFromMonitors,
   dropFailedDuplicateInstances,
   dropMigrationSourceFromDuplicates,
-  findPromotionStart,
+  findOldestPendingTime,
   indexOperationsByResourceAndNode,
   lacksRecurringMonitor,
   listFailCounts,
@@ -132,7 +132,7 @@ function readState(
   const resources = listed.resources
     .map((resource) => dropFailedDuplicateInstances(resource, { events }))
     .map((resource) => dropMigrationSourceFromDuplicates(resource, getOperations))
-    .map((resource) => adoptRolesChangedByHand(resource, getOperations))
+    .map((resource) => adoptRolesFromMonitors(resource, getOperations))
     .map((resource) => markFailuresIgnoredByOnFail(resource, getOperations))
     .map((resource) => completeResource(resource, cib, getOperations))
     .map((resource) => setAsideOutdatedInstance(resource, getOperations));
@@ -181,7 +181,7 @@ function completeResource(
     duplicates:
       duplicates.length === 0 && hasTooManyPromoted ? promotedNodes : duplicates,
     drbdResource: cib.getParameters(id).get('drbd_resource'),
-    promotingSince: findPromotionStart(resource, getOperations),
+    busySince: findOldestPendingTime(resource, getOperations),
     lacksMonitor: lacksRecurringMonitor(resource, getOperations),
   };
 }

@@ -157,18 +157,23 @@ const sortByResultTime = (
   [...operations].sort((a, b) => readTime(a) - readTime(b));
 
 /**
- * Gives the instances of an unmanaged, promotable resource the roles that their monitors have
- * found. After a takeover by hand, crm_mon shows both instances as failed and promoted.
+ * Gives the instances of a promotable resource the roles that their monitors have found, where
+ * crm_mon wrongly shows a failure. It does so for both instances after a takeover by hand, and
+ * after a demotion, which overwrites the record of an earlier recovery.
  */
-export function adoptRolesChangedByHand(
+export function adoptRolesFromMonitors(
   resource: PacemakerResource,
   getOperations: OperationsByResourceAndNode,
 ): PacemakerResource {
-  if (!resource.promotable || !isUnmanaged(resource)) return resource;
+  const { id, promotable, blocked, starting } = resource;
+  if (!promotable || blocked || starting.length > 0) return resource;
   if (!resource.active.some(({ failed }) => failed)) return resource;
   const active = resource.active.map((instance) => {
-    const newest = sortByResultTime(getOperations(resource.id, instance.node)).at(-1);
-    const role = instance.failed && newest?.task === 'monitor' && readRole(newest);
+    const results = sortByResultTime(getOperations(id, instance.node));
+    const [newest, previous] = results.reverse();
+    const wasDemoted = previous?.task === 'demote' && newest?.rc === '0';
+    const isSuspect = instance.failed && (isUnmanaged(resource) || wasDemoted);
+    const role = isSuspect && newest?.task === 'monitor' && readRole(newest);
     return role
       ? { ...instance, failed: false, promoted: role === 'promoted' }
       : instance;
@@ -193,15 +198,15 @@ export function listPromotedNodes(
     .map(({ node }) => node);
 }
 
-/** Returns when the promotion that is in progress began, if there is one. */
-export function findPromotionStart(
-  { id, starting }: PacemakerResource,
+/** Returns when the oldest start, stop or change of role that is in progress began. */
+export function findOldestPendingTime(
+  { id, active, starting }: PacemakerResource,
   getOperations: OperationsByResourceAndNode,
 ): number | undefined {
-  const pending = starting
+  const pending = [...starting, ...active.map(({ node }) => node)]
     .flatMap((node) => getOperations(id, node))
-    .find(({ task, rc }) => task === 'promote' && Number(rc) === OCF_PENDING);
-  return pending && readTime(pending);
+    .filter(({ interval, rc }) => !interval && Number(rc) === OCF_PENDING);
+  return pending.length > 0 ? Math.min(...pending.map(readTime)) : undefined;
 }
 
 /** Whether Pacemaker has started a resource on a node, but runs no recurring monitor there. */

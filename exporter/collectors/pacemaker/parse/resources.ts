@@ -200,10 +200,9 @@ function mergeInstances(
 ): PacemakerResource {
   const activeByNode = new Map<string, ResourceInstance>();
   for (const instance of [...first.active, ...second.active]) {
-    // The working address of a bundle's replica must not hide its blocked container.
-    const isBlockedPart =
-      second.id === second.bundle && second.blocked && instance.failed;
-    if (instance.promoted || isBlockedPart || !activeByNode.has(instance.node))
+    // The working address of a bundle's replica must not hide its failed container.
+    const isFailedPart = second.id === second.bundle && instance.failed;
+    if (instance.promoted || isFailedPart || !activeByNode.has(instance.node))
       activeByNode.set(instance.node, instance);
   }
   return {

@@ -67,7 +67,7 @@ export function createServiceBlocksRebootPredicate(
  * then under way that a reboot could disturb.
  */
 const hasOnlyIgnoredFailures = ({ status, resources }: ServiceWithStatus): boolean =>
-  status.kind === 'failed' &&
+  (status.kind === 'failed' || status.kind === 'degraded') &&
   resources.every(
     ({ blocked, failed, active }) =>
       !blocked &&

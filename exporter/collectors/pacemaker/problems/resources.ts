@@ -10,8 +10,8 @@ import { explainObstacleWithNextStep } from '../causes.ts';
 import { findLastFailure, findResourceById } from '../lookup.ts';
 import { SCORE_INFINITY } from '../parse/values.ts';
 import {
+  createFailureObstacle,
   isFenceDevice,
-  isRemoteNodeConnection,
   isUnmanaged,
 } from '../resource-status.ts';
 import { getServiceName } from '../service-groups.ts';
@@ -126,13 +126,8 @@ export function* findRepeatedFailures(
     const resource = findResourceById(state, id);
     // Pacemaker also counts each stop and each change of role by the operator.
     if (resource && isUnmanaged(resource)) continue;
-    const { text, command } = explainObstacleWithNextStep({
-      kind: 'failed',
-      name: id,
-      nodes: [node],
-      detail: failure.reason,
-      isRemoteConnection: resource !== undefined && isRemoteNodeConnection(resource),
-    });
+    const obstacle = createFailureObstacle(state, id, node);
+    const { text, command } = explainObstacleWithNextStep(obstacle);
     yield createProblem(
       check,
       { resource: id, node },

@@ -4,10 +4,13 @@ import {
   SHOW_VOTES_COMMAND,
 } from '../../../model/problem.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
+import { PacemakerCloneDegraded } from '../checks/resources.ts';
 import * as checks from '../checks/services.ts';
 import { listFallbackNodes } from '../failed-failover.ts';
 import { isUnmanaged } from '../resource-status.ts';
 import { listNodesServingClients } from '../service-groups.ts';
+import { listInstanceFailures } from '../service-status.ts';
 import type { ServiceWithStatus } from '../services.ts';
 import type { PacemakerState } from '../state.ts';
 
@@ -29,7 +32,7 @@ function findServiceProblem(
   state: PacemakerState,
   service: ServiceWithStatus,
   blocksReboot: RebootBlockTest,
-): Problem | undefined {
+): Problem | Problem[] | undefined {
   const { name: resource, resources, status } = service;
   const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
   const nodes = node === undefined ? listNodesServingClients(service) : [node];
@@ -50,8 +53,18 @@ function findServiceProblem(
           ...details,
           forSeconds,
           ...blockFallbackNodes(state, service, blocksRebootOf),
+          ...(status.isRetrying && { blocksRebootOf: 'all' }),
         },
       );
+    case 'degraded':
+      return listInstanceFailures(service, state).map((failure) => {
+        const { text: cause, command } = explainObstacleWithNextStep(failure);
+        return createProblem(
+          PacemakerCloneDegraded.failed,
+          { resource: `${failure.name}`, node: `${failure.nodes}` },
+          { cause, command, blocksRebootOf, forSeconds },
+        );
+      });
     case 'starting':
     case 'moving':
       return createProblem(

@@ -2,12 +2,13 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks/resources.ts';
-import { findLastFailure, findResourceById } from '../lookup.ts';
+import { findResourceById } from '../lookup.ts';
 import {
   getCompleteRebootSimulation,
   isKnownHarm,
   isRebootSimulationAwaited,
 } from '../reboot-simulation.ts';
+import { createFailureObstacle } from '../resource-status.ts';
 import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
 import type { PacemakerState, SimulatedResourceRisk } from '../state.ts';
 import {
@@ -85,20 +86,20 @@ function reportDegradedClone(
   { resource, node }: SimulatedResourceRisk,
   state: PacemakerState,
 ): Problem | undefined {
-  const { clone, bundle, active = [] } = findResourceById(state, resource) ?? {};
+  const {
+    clone,
+    bundle,
+    active = [],
+    starting = [],
+  } = findResourceById(state, resource) ?? {};
   // The helper also reports a plain resource that it sees in the middle of its recovery.
   if (clone === undefined && bundle === undefined) return undefined;
   // The status can be newer than the simulation.
   const instance = active.find((each) => each.node === node);
   const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
-  if (!stillApplies) return undefined;
-  const detail = findLastFailure(state, resource, [node])?.reason ?? '';
-  const { text, command } = explainObstacleWithNextStep({
-    kind,
-    name: resource,
-    nodes: [node],
-    detail,
-  });
+  if (!stillApplies || instance?.failed || starting.includes(node)) return undefined;
+  const obstacle = { ...createFailureObstacle(state, resource, node), kind };
+  const { text, command } = explainObstacleWithNextStep(obstacle);
   return createProblem(
     checks.PacemakerCloneDegraded[kind === 'failed' ? 'stopped' : 'unpromoted'],
     { resource, node },

@@ -2,6 +2,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
+import { blocksReboot } from '../../../exporter/reboot/failing-checks.ts';
 import { buildCluster } from '../../support/states.ts';
 import { assess, formatIdentity } from './assess.ts';
 import { readRecordedXml } from './situation.ts';
@@ -40,6 +41,13 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
+/** Makes the recorded failures ten minutes older. */
+const predate = (xml: string): string => xml.replace(/(<failure .* )10:38/g, '$110:28');
+
+/** Makes the recorded failures those of a monitor. */
+const failMonitors = (xml: string): string =>
+  xml.replace(/(<failure op_key="db_)promote(.*task=")promote/g, '$1monitor$2monitor');
+
 /** Passes the statuses to a new exporter, and returns the problems of resources in the last one. */
 async function replay(...steps: Step[]): Promise<readonly Problem[]> {
   let files: Record<string, string> = {};
@@ -77,7 +85,7 @@ test.each<Phase>(['failed', 'restarted', 'retry'])(
     const problems = await replay('first', 'failed', phase);
     expect(problems.map(formatIdentity)).toEqual([...DOWN, VIP_WAITS]);
     expect(problems[0]?.cause).toMatch(/^db failed on node1 \(promote: Timed Out/);
-    expect(problems[0]?.blocksRebootOf).toContain('node1');
+    expect(blocksReboot(['node1'], problems[0] as Problem)).toBe(true);
   },
 );
 
@@ -98,7 +106,9 @@ test('a cleanup does not end the problem while there is no primary', async () =>
 test('a failed demotion does not hide the failed promotion before it', async () => {
   const [problem] = await replay('failed', 'undemoted');
   expect(problem?.check.variant).toBe('unpromoted');
-  expect(problem?.cause).toMatch(/^db failed on node1 \(promote: .*retrying$/);
+  expect(problem?.cause).toMatch(
+    /^db failed on node1 \(promote: .*recovery has not finished$/,
+  );
 });
 
 test('a switchover is a start, also if promotions failed in an earlier outage', async () => {
@@ -110,8 +120,6 @@ test('a switchover is a start, also if promotions failed in an earlier outage', 
 });
 
 test('an exporter that starts during a switchover ignores the promotions that failed long before', async () => {
-  const predate = (xml: string): string =>
-    xml.replace(/(<failure .* )10:38/g, '$110:28');
   const problems = await replay(['switchover', predate]);
   expect(problems.map(formatIdentity)).toEqual([...STARTING, VIP_WAITS]);
 });
@@ -135,15 +143,13 @@ test('an instance that Pacemaker has blocked stays a fault, although another one
 });
 
 test('an exporter that starts beside a working primary ignores a promotion that failed long before', async () => {
-  const predate = (xml: string): string =>
-    xml.replace(/(<failure .* )10:38/g, '$110:28');
   expect(await listProblemsOfDb(['done', predate])).toEqual([]);
   expect(await listProblemsOfDb(['done', predate], ['switchover', predate])).toEqual(
     STARTING,
   );
 });
 
-test('the retry of a second primary stays a failure, although the first one works', async () => {
+test('the retry of a second primary is a warning, because the first one works', async () => {
   const promoteNode1 = (xml: string): string =>
     xml.replace(
       /role="Unpromoted"(.*)failed="true"/,
@@ -151,15 +157,40 @@ test('the retry of a second primary stays a failure, although the first one work
     );
   expect(
     await listProblemsOfDb('failed', 'repaired', ['switchover', promoteNode1]),
-  ).toEqual(['PacemakerResourceDown/failed db']);
+  ).toEqual(['PacemakerCloneDegraded/failed db node2']);
 });
 
 test('an exporter that starts beside a working primary reports a failed second one, however long its recovery waits', async () => {
   const failAsPrimary = (xml: string): string =>
     xml
       .replace(/(<failure .* )10:38/g, '$110:28')
-      .replace(/role="Unpromoted"(.*failed="true")/, 'role="Promoted"$1');
+      .replace(/role="Unpromoted"(.*failed="true")/, 'role="Promoted"$1')
+      .replace(/<operation_history call="4[06]".*/g, '');
   expect(await listProblemsOfDb(['done', failAsPrimary])).toEqual([
-    'PacemakerResourceDown/failed db',
+    'PacemakerCloneDegraded/failed db node1',
   ]);
+});
+
+test('a new exporter does not take a former primary for failed, however recent its recovery is', async () => {
+  expect(await listProblemsOfDb('done')).toEqual([]);
+  expect(await listProblemsOfDb(['done', failMonitors])).toEqual([]);
+});
+
+test('a node that boots during a slow promotion ignores an old failure of any operation', async () => {
+  const omitFailures = (xml: string): string => xml.replace(/<failure .*/g, '');
+  const crashLongAgo = (xml: string): string => failMonitors(predate(xml));
+  expect(
+    await listProblemsOfDb(['first', omitFailures], ['switchover', crashLongAgo]),
+  ).toEqual(STARTING);
+});
+
+test('after a crash of the primary, the promotion of another node has two minutes, and blocks all reboots', async () => {
+  const [problem] = await replay(
+    'first',
+    ['failed', failMonitors],
+    ['retry', failMonitors],
+  );
+  expect(formatIdentity(problem as Problem)).toEqual(DOWN[0]);
+  expect(problem?.cause).toMatch(/^db failed on node1 \(monitor: /);
+  expect(problem?.blocksRebootOf).toBe('all');
 });

@@ -1,0 +1,179 @@
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { assignFailuresToOutages } from '../../../exporter/collectors/pacemaker/outage-failures.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { parseRebootSimulation } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import type {
+  PacemakerResource,
+  PacemakerState,
+  ResourceInstance,
+} from '../../../exporter/collectors/pacemaker/state.ts';
+import { buildPacemaker, buildResource } from '../../support/states.ts';
+import { assess, findStatus, formatIdentity } from './assess.ts';
+import { readRecordedXml } from './situation.ts';
+
+const NOW = Date.UTC(2027, 0, 4, 12);
+const MINUTE_MS = 60_000;
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+const primary: ResourceInstance = { node: 'node1', promoted: true };
+const replica: ResourceInstance = { node: 'node2', promoted: false };
+const failedReplica = { ...replica, failed: true };
+const plainInstance = { ...primary, promoted: false };
+
+/** Builds a cluster with the database `db`, whose monitor has failed on node2. */
+function buildState(db: Partial<PacemakerResource>, failedAt = NOW): PacemakerState {
+  const failure = { resource: 'db', node: 'node2', reason: 'monitor: not running' };
+  return buildPacemaker(
+    [
+      buildResource('db', [], {
+        clone: 'db-clone',
+        promotable: true,
+        failed: true,
+        ...db,
+      }),
+    ],
+    {
+      events: [{ ...failure, kind: 'failed', task: 'monitor', time: failedAt }],
+      reboot: parseRebootSimulation('<proof node="node1" state="complete"/>'),
+    },
+  );
+}
+
+/** Passes the states to one exporter, and assesses the last one. */
+function replay(...states: PacemakerState[]) {
+  vi.setSystemTime(NOW);
+  let state: PacemakerState | undefined;
+  for (const next of states) state = assignFailuresToOutages(next, state);
+  return assess(state as PacemakerState, () => ({
+    blockedResources: [],
+    failoverBlockers: [],
+  }));
+}
+
+const listIdentities = (...states: PacemakerState[]): string[] =>
+  replay(...states).problems.map(formatIdentity);
+
+const DEGRADED = ['PacemakerCloneDegraded/failed db node2'];
+const STARTING = ['PacemakerResourceStarting/starting db'];
+
+describe('beside an instance that serves the clients', () => {
+  test.each<[string, Partial<PacemakerResource>, string[]]>([
+    ['a failed replica', { active: [primary, failedReplica] }, ['node1']],
+    ['a replica that restarts', { active: [primary], starting: ['node2'] }, ['node1']],
+    [
+      'a failed second primary',
+      { active: [primary, { ...failedReplica, promoted: true }], promotedMax: 2 },
+      ['node1', 'node2'],
+    ],
+    [
+      'a failed instance of a plain clone',
+      { active: [plainInstance, failedReplica], promotable: false },
+      ['node1', 'node2'],
+    ],
+  ])(
+    '%s is a warning that refuses reboots, and promises no failover',
+    (_, db, nodes) => {
+      const assessment = replay(buildState(db));
+      expect(assessment.problems.map(formatIdentity)).toEqual(DEGRADED);
+      expect(assessment.problems[0]).toMatchObject({
+        severity: 'warning',
+        cause: 'db failed on node2 (monitor: not running)',
+        blocksRebootOf: nodes,
+      });
+      expect(findStatus(assessment, 'db')?.failover).toBe('unknown');
+    },
+  );
+
+  test('each failed instance has its own warning', () => {
+    const active = [primary, failedReplica, { ...failedReplica, node: 'node3' }];
+    expect(listIdentities(buildState({ active }))).toEqual([
+      ...DEGRADED,
+      'PacemakerCloneDegraded/failed db node3',
+    ]);
+  });
+
+  test('the warning lasts through a restart, although the instance looks recovered after its stop', () => {
+    const stopped = buildState({ active: [primary], failed: false });
+    const restarting = buildState({ active: [primary], starting: ['node2'] });
+    expect(listIdentities(stopped, restarting)).toEqual(DEGRADED);
+  });
+
+  test('a failure that on-fail=ignore covers refuses no harmless reboot', () => {
+    const active = [primary, { ...failedReplica, failureIgnored: true }];
+    expect(replay(buildState({ active })).problems).toMatchObject([
+      { blocksRebootOf: [] },
+    ]);
+  });
+
+  test.each<[string, Partial<PacemakerResource>, string]>([
+    ['is blocked', { blocked: true, managed: false }, 'blocked'],
+    ['belongs to a globally unique clone', { isUnique: true }, 'failed'],
+  ])('a failed instance that %s pages', (_, db, variant) => {
+    expect(
+      listIdentities(buildState({ active: [primary, failedReplica], ...db })),
+    ).toEqual([`PacemakerResourceDown/${variant} db`]);
+  });
+});
+
+describe('while no instance serves the clients', () => {
+  const recovered = buildState({ active: [primary, replica], failed: false });
+
+  test('a replica that was still restarting counts as a failure of this outage', () => {
+    const stopped = buildState({ active: [primary], failed: false });
+    const restarting = buildState({ active: [primary], starting: ['node2'] });
+    expect(
+      listIdentities(stopped, restarting, buildState({ starting: ['node2'] })),
+    ).toEqual(['PacemakerResourceDown/stopped db']);
+  });
+
+  test.each([true, false])(
+    'a slow start after a recovered failure has 15 minutes (promotable: %s)',
+    (promotable) => {
+      const starting = buildState({ starting: ['node2'], promotable });
+      expect(listIdentities(recovered, starting)).toEqual(STARTING);
+    },
+  );
+
+  test.each([
+    [4, ['PacemakerResourceDown/stopped db']],
+    [6, STARTING],
+  ])(
+    'a new exporter judges a start that began %i minutes after a failure',
+    (minutes, expected) => {
+      const busySince = NOW - 10 * MINUTE_MS;
+      const state = buildState(
+        { starting: ['node2'], busySince },
+        busySince - minutes * MINUTE_MS,
+      );
+      expect(listIdentities(state)).toEqual(expected);
+    },
+  );
+
+  test('a new exporter counts a failed primary, however long its recovery waits', () => {
+    const active = [{ ...failedReplica, promoted: true }];
+    expect(listIdentities(buildState({ active }, NOW - 60 * MINUTE_MS))).toEqual([
+      'PacemakerResourceDown/failed db',
+    ]);
+  });
+
+  test('the slow stop of a former primary is a move, although the simulation gives no cause', () => {
+    const active = [{ ...plainInstance, stopping: true }, replica];
+    expect(listIdentities(recovered, buildState({ active, failed: false }))).toEqual([
+      'PacemakerResourceStarting/moving db',
+    ]);
+  });
+});
+
+test.each([
+  ['a replica', 'gal-podman-1', 'PacemakerCloneDegraded/failed gal node3'],
+  ['the primary', 'gal-podman-0', 'PacemakerResourceDown/failed gal'],
+])('in a bundle, the container of %s fails', (_, container, expected) => {
+  const xml = readRecordedXml('promoted-bundle-status')
+    .replace('role="Unpromoted"', 'role="Promoted"')
+    .replace(new RegExp(`(id="${container}".*?)failed="false"`), '$1failed="true"');
+  const problems = listIdentities(parsePacemakerStatus(xml) as PacemakerState);
+  expect(problems.filter((each) => /Degraded|Down/.test(each))).toEqual([expected]);
+});
