@@ -9,3 +9,7 @@ export function createRandom(seed: number): Random {
     return state % limit;
   };
 }
+
+/** Returns one of the items. */
+export const choose = <T>(random: Random, items: readonly T[]): T =>
+  items[random(items.length)] as T;

@@ -22,12 +22,17 @@ const START_SCRIPT = `
   mount --bind "$1/lib" /var/lib/pacemaker
   mount --bind "$1/log" /var/log/pacemaker
   mount --bind "$2" /usr/sbin/fence_legacy
+  if [ -e "$3" ]; then mount --bind "$3" /usr/lib/ocf/resource.d/pacemaker/Stateful; fi
   if [ -e /proc/sysrq-trigger ]; then mount --bind /dev/null /proc/sysrq-trigger; fi
   exec setpriv --bounding-set -sys_boot -- pacemakerd -f`;
 
 /** Returns the directory with the state and the logs of a node's Pacemaker. */
 export const getPacemakerDirectory = (lab: Lab, nodeid: number): string =>
   join(lab.directory, lab.node(nodeid).name, 'pacemaker');
+
+/** Returns where a test can put an agent that replaces ocf:pacemaker:Stateful on all nodes. */
+export const getStatefulAgentPath = (lab: Lab): string =>
+  join(lab.directory, 'Stateful');
 
 /** A real Pacemaker on one node of a lab. */
 export class Pacemaker {
@@ -47,7 +52,14 @@ export class Pacemaker {
     this.#process = lab.spawn(
       nodeid,
       'bash',
-      ['-ec', START_SCRIPT, 'pacemaker', directory, FENCE_AGENT],
+      [
+        '-ec',
+        START_SCRIPT,
+        'pacemaker',
+        directory,
+        FENCE_AGENT,
+        getStatefulAgentPath(lab),
+      ],
       {
         stdio: ['ignore', output, output],
       },
@@ -107,20 +119,20 @@ export class Pacemaker {
   async stop(): Promise<void> {
     // After pacemakerd has exited, its children can no longer be identified.
     const daemons = this.#listSubdaemons();
-    if (!this.#hasExited) {
+    if (!this.hasExited) {
       this.resume();
       sendSignal(this.#pid, 'SIGTERM');
     }
-    if (await pollUntil(() => this.#hasExited, 10_000)) return;
+    if (await pollUntil(() => this.hasExited, 10_000)) return;
     for (const pid of [this.#pid, ...daemons]) sendSignal(pid, 'SIGKILL');
-    await pollUntil(() => this.#hasExited, 5_000);
+    await pollUntil(() => this.hasExited, 5_000);
   }
 
   get #pid(): number {
     return this.#process.pid as number;
   }
 
-  get #hasExited(): boolean {
+  get hasExited(): boolean {
     return this.#process.exitCode !== null || this.#process.signalCode !== null;
   }
 

@@ -1,11 +1,11 @@
 import { cpSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createRandom } from '../../bench/endurance/random.ts';
+import { choose, createRandom } from '../../bench/endurance/random.ts';
 import type { Release } from '../lab/releases.ts';
 import { PropertyChecker } from './properties.ts';
 import { Site } from './site.ts';
-import { choose, type StepName, setUp, setUpAndUpgrade, steps } from './steps.ts';
+import { type StepName, setUp, setUpAndUpgrade, steps } from './steps.ts';
 
 /** What was done in a sequence, and what was wrong after its last step. */
 export interface SequenceResult {

@@ -1,4 +1,4 @@
-import type { Random } from '../../bench/endurance/random.ts';
+import { choose, type Random } from '../../bench/endurance/random.ts';
 import type { CorosyncNode } from '../lab/corosync-node.ts';
 import type { Release } from '../lab/releases.ts';
 import type { PropertyChecker } from './properties.ts';
@@ -35,9 +35,6 @@ export const steps = {
   changeCrashedCluster: { sizes: [3, 4], run: changeCrashedCluster },
   removeLink0: { sizes: [3, 4], run: removeLink0 },
 } satisfies Record<string, Step>;
-
-export const choose = <T>(random: Random, items: readonly T[]): T =>
-  items[random(items.length)] as T;
 
 /** Returns the lowest positive number that is not taken, as pcs and pvecm choose a node ID. */
 function findFreeNumber(isTaken: (number: number) => boolean): number {

@@ -2,7 +2,10 @@ import { resolve } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Small files that run for minutes. */
-const LONG_FILES = [resolve('test/life-cycle/sequence.system.test.ts')];
+const LONG_FILES = [
+  resolve('test/life-cycle/sequence.system.test.ts'),
+  resolve('test/databases/sequence.system.test.ts'),
+];
 
 const isLong = ({ moduleId }: TestSpecification): boolean =>
   LONG_FILES.includes(moduleId);

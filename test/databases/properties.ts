@@ -1,0 +1,166 @@
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../exporter/corosync/inhibitors.ts';
+import type { DatabaseCluster, Instance } from './cluster.ts';
+
+/** For how long a state must have lasted before the exporters are judged by it. */
+export const SETTLE_MS = 15_000;
+/** During an outage, a new exporter can count a failure that is this much older. */
+const AMBIGUOUS_FAILURE_MS = 300_000;
+
+const OUTAGE_CHECKS = ['PacemakerResourceDown', 'PacemakerResourceStarting'];
+const DATABASE_CHECKS = [...OUTAGE_CHECKS, 'PacemakerCloneDegraded'];
+const CAUSE_CHECKS = [...NO_STABLE_QUORUM_INHIBITORS, 'PacemakerNodeUnclean'];
+
+type Labels = Readonly<Record<string, string | undefined>>;
+
+/** What an exporter that has a status of Pacemaker reports. A pending check counts. */
+interface Report {
+  readonly nodeid: number;
+  readonly startedAt: number;
+  /** The failing checks that are about the state of the database. */
+  readonly checks: readonly Labels[];
+  /** A critical check about the cluster fails, which explains an outage. */
+  readonly reportsCause: boolean;
+}
+
+const parseSeries = (body: string, metric: string): Labels[] =>
+  body
+    .split('\n')
+    .filter((line) => line.startsWith(`${metric}{`))
+    .map((line) =>
+      Object.fromEntries(
+        Array.from(line.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g), (each) =>
+          each.slice(1),
+        ),
+      ),
+    );
+
+const hasCheck = ({ checks }: Report, ...ids: readonly string[]): boolean =>
+  checks.some(({ check = '' }) => ids.includes(check));
+
+const formatChecks = ({ checks }: Report): string =>
+  checks
+    .map(({ check, summary, cause }) => `${check} (${summary}: ${cause})`)
+    .join('; ') || 'nothing';
+
+const formatInstances = (instances: readonly Instance[]): string =>
+  instances
+    .map(
+      ({ nodeid, state, hasFailed }) =>
+        `node${nodeid} ${state}${hasFailed ? ' (failed)' : ''}`,
+    )
+    .join(', ');
+
+/** Compares what the exporters report with the agent's own state. */
+export class PropertyChecker {
+  /** The number of times that the exporters were judged. */
+  sampleCount = 0;
+  readonly #cluster: DatabaseCluster;
+  readonly #timer: NodeJS.Timeout;
+  #state = '';
+  #stateSince = 0;
+  #lastServedAt = 0;
+  #lastFailureAt = -Infinity;
+
+  constructor(cluster: DatabaseCluster) {
+    this.#cluster = cluster;
+    this.#timer = setInterval(() => this.#observe(), 100);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** For how long neither the agent's state has changed, nor the operator has done anything. */
+  get stateAgeMs(): number {
+    this.#observe();
+    return Date.now() - Math.max(this.#stateSince, this.#cluster.changedAt);
+  }
+
+  /**
+   * Reads the exporters. Returns what they say about which state, and the violations. The result
+   * is undefined while the state is too young.
+   */
+  async check(): Promise<{ observation: string; violations: string[] } | undefined> {
+    if (this.stateAgeMs < SETTLE_MS) return undefined;
+    const reports = await this.#readReports();
+    if (this.stateAgeMs < SETTLE_MS || reports.length === 0) return undefined;
+    this.sampleCount++;
+    return {
+      observation: `${this.#state}: ${[...new Set(reports.map(formatChecks))].join(' | ')}`,
+      violations: [
+        ...reports.flatMap((report) =>
+          Array.from(
+            this.#findFalseReports(report),
+            (text) =>
+              `node${report.nodeid} ${text}. It reports ${formatChecks(report)}`,
+          ),
+        ),
+        ...this.#findDisagreement(reports),
+      ],
+    };
+  }
+
+  #observe(): void {
+    const { instances, servingNodes } = this.#cluster;
+    const state = formatInstances(instances);
+    if (state !== this.#state) this.#stateSince = Date.now();
+    this.#state = state;
+    if (servingNodes.length > 0) this.#lastServedAt = Date.now();
+    if (instances.some(({ hasFailed }) => hasFailed)) this.#lastFailureAt = Date.now();
+  }
+
+  async #readReports(): Promise<Report[]> {
+    const reports = await Promise.all(
+      Array.from(this.#cluster.exporters, async ([nodeid, { exporter, startedAt }]) => {
+        const scrape = await exporter.scrape().catch(() => undefined);
+        if (scrape?.value('pacemaker_up') !== 1) return [];
+        const all = parseSeries(scrape.body, 'corosync_health_check_info');
+        const checks = all.filter(
+          ({ check = '', resource }) =>
+            resource === 'db' && DATABASE_CHECKS.includes(check),
+        );
+        const reportsCause = parseSeries(scrape.body, 'corosync_health_check').some(
+          ({ check = '', severity }) =>
+            severity === 'critical' && CAUSE_CHECKS.includes(check),
+        );
+        return { nodeid, startedAt, checks, reportsCause };
+      }),
+    );
+    return reports.flat();
+  }
+
+  *#findFalseReports(report: Report): Iterable<string> {
+    const { instances, servingNodes, standbyNodes } = this.#cluster;
+    const reportsOutage = hasCheck(report, ...OUTAGE_CHECKS);
+    if (servingNodes.length > 0 && reportsOutage)
+      yield 'calls the database down, although it serves its clients';
+    if (servingNodes.length === 0 && !reportsOutage && !report.reportsCause)
+      yield 'has no critical check, although the database is down';
+    if (hasCheck(report, 'PacemakerResourceDown') || report.reportsCause) return;
+    for (const { nodeid, hasFailed } of instances) {
+      const isReported = report.checks.some(({ node }) => node === `node${nodeid}`);
+      if (hasFailed && !standbyNodes.has(nodeid) && !isReported)
+        yield `says nothing about the failed instance on node${nodeid}`;
+    }
+  }
+
+  #findDisagreement(reports: readonly Report[]): string[] {
+    const mayCountOldFailure = (report: Report): boolean =>
+      report.startedAt > this.#lastServedAt &&
+      this.#lastServedAt - this.#lastFailureAt < AMBIGUOUS_FAILURE_MS &&
+      hasCheck(report, 'PacemakerResourceDown');
+    const results = reports
+      .filter((report) => !mayCountOldFailure(report))
+      .map(({ checks }) =>
+        checks
+          .map(({ check, node }) => `${check} ${node}`)
+          .sort()
+          .join(),
+      );
+    if (new Set(results).size <= 1) return [];
+    const details = reports.map(
+      (each) => `node${each.nodeid} reports ${formatChecks(each)}`,
+    );
+    return [`the exporters disagree: ${details.join('. ')}`];
+  }
+}
