@@ -21,11 +21,11 @@ export interface RunOptions {
 const START_INTERVAL_MS = 5_000;
 
 /** Parses the command line of this process, and exits with status 2 if it is invalid. */
-export function parseRunOptions(defaults = { parallel: 7 }): RunOptions {
+export function parseRunOptions(): RunOptions {
   try {
     const { positionals, values } = parseArgs({
       allowPositionals: true,
-      options: { parallel: { type: 'string', default: `${defaults.parallel}` } },
+      options: { parallel: { type: 'string', default: '7' } },
     });
     const parallel = Number(values.parallel);
     if (!Number.isInteger(parallel) || parallel < 1)

@@ -187,36 +187,23 @@ test.each([
   ]);
 });
 
-test.each([
-  ['just before Corosync', -1, 0],
-  ['only an hour earlier', -3600, 1],
-])(
-  'after a shutdown of Pacemaker, a listed service that stopped %s decides whether a fencing is reported',
-  (_, seconds, count) => {
-    const events: ClusterEvent[] = [
-      {
-        kind: 'membership',
-        time: LEFT_AT,
-        joined: [],
-        left: [NODE3],
-        resources: ['web'],
-        evidence: { fencedBy: 'node1', wasShutdownRequested: true },
-      },
-      { kind: 'stopped', ...at(seconds), resource: 'web' },
-    ];
-    const membershipStats = [{ node: NODE3, joins: 0, leaves: 1, failures: 0 }];
-    expect(
-      listLastFailures({ membershipStats, events, time: LEFT_AT, localId: 1 }),
-    ).toHaveLength(count);
-  },
-);
-
 const SHUT_DOWN: AbsenceEvidence = { wasShutdownRequested: true };
 
 test.each<[string, AbsenceEvidence, string[], number]>([
   ['had shut down', { ...SHUT_DOWN, requestedOn: 'node1' }, [], 0],
   ['had shut down, through terminate', { ...SHUT_DOWN, wasTerminateSet: true }, [], 0],
-  ['had left a service behind', { ...SHUT_DOWN, requestedOn: 'node1' }, ['web'], 1],
+  [
+    'had shut down too quickly for the stop of its service to be seen',
+    { ...SHUT_DOWN, requestedOn: 'node1' },
+    ['web'],
+    0,
+  ],
+  [
+    'had failed a stop in its shutdown',
+    { ...SHUT_DOWN, failedStop: 'web' },
+    ['web'],
+    1,
+  ],
   [
     'had shut down, by dlm_controld',
     { ...SHUT_DOWN, wasRequestedByLibrary: true },
@@ -225,7 +212,7 @@ test.each<[string, AbsenceEvidence, string[], number]>([
   ],
   ['was running', { requestedOn: 'node1' }, [], 1],
 ])(
-  'a requested fencing of a node whose Pacemaker %s is reported only if it can have interrupted something',
+  'a requested fencing of a node whose Pacemaker %s is reported only if something went wrong',
   (_, evidence, resources, count) => {
     const events: ClusterEvent[] = [
       {
