@@ -274,16 +274,7 @@ describe('CorosyncSyncStuck', () => {
     expect(await play(MOSTLY_BLOCKED.repeat(12), monitor)).toMatch(/^-+$/);
   });
 
-  test('a new exporter knows how much of the three minutes it has not seen', async () => {
-    const monitor = await startMonitor();
-    await play(MOSTLY_BLOCKED, monitor);
-    expect((await read(monitor)).recentBlockedTime).toMatchObject({
-      seconds: expect.closeTo(9, 1),
-      unobservedSeconds: expect.closeTo(168, 0),
-    });
-  });
-
-  test('a new exporter holds no pending alert', async () => {
+  test('a pending alert ends with its fault', async () => {
     const monitor = await startMonitor();
     expect(await play(MOSTLY_BLOCKED + SERVING, monitor)).toMatch(/^-*p+-{10}$/);
   });

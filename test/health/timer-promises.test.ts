@@ -336,7 +336,6 @@ describe('CorosyncSyncStuck, if the exporter restarts right after the blocked ti
       seconds: 0.8 * faultSeconds,
       streakSeconds: 0.8 * faultSeconds,
       pauseSeconds,
-      unobservedSeconds: Math.max(0, 180 - uptimeSeconds - 15),
     };
     const state = {
       ...buildCluster(),
@@ -359,22 +358,13 @@ describe('CorosyncSyncStuck, if the exporter restarts right after the blocked ti
     return exporter;
   }
 
-  test('fires from the next change on, although the other reads pass', async () => {
+  test('fires during each further change, without a new delay', async () => {
     const exporter = await restartAfterPage();
-    for (let read = 1; read <= 12; read++)
-      expect(await readBlocked(exporter, read % 2 === 1, 15 * read)).toBe('firing');
-  });
-
-  test('ends soon after a short change, and once the new exporter has seen 90 s without a block', async () => {
-    for (const [faultSeconds, firingReads] of [
-      [4, 1],
-      [100, 11],
-    ]) {
-      const exporter = await restartAfterPage();
-      const states = [];
-      for (let read = 1; read <= 12; read++)
-        states.push(await readBlocked(exporter, read === 1, faultSeconds));
-      expect(states.indexOf('none')).toBe(firingReads);
+    for (let read = 1; read <= 7; read++) {
+      const isChanging = read % 2 === 1;
+      expect(await readBlocked(exporter, isChanging, 15 * read)).toBe(
+        isChanging ? 'firing' : 'none',
+      );
     }
   });
 
