@@ -11,6 +11,6 @@ export function findSingleLinkHint(state: CorosyncState): string | undefined {
     nodes.length > 1 && nodes.every(({ links }) => links.length === 1);
   // Corosync 3 supports further links only with knet.
   return hasSingleLink && state.configuration?.transport === 'knet'
-    ? 'Corosync has only one link. A second link on a separate network (ring1_addr) would keep the cluster together if this one fails or is saturated.'
+    ? 'Corosync has only one link. A second link on a separate network would keep the cluster together if this one fails or is saturated.'
     : undefined;
 }

@@ -355,6 +355,8 @@ test('a single knet link gets a hint, but no problem', () => {
   };
   expect(findSingleLinkHint(state)).toBeUndefined();
   expect(findSingleLinkHint({ ...state, configuration })).toContain('only one link');
+  // The only link can have any number.
+  expect(findSingleLinkHint({ ...state, configuration })).not.toMatch(/ring\d_addr/);
   expect(listProblems({ ...state, configuration })).toEqual([]);
 });
 
