@@ -31,6 +31,10 @@ export interface CorosyncUnreachableDescription {
   readonly corosyncMayBeHealthy: boolean;
 }
 
+/** Shows why Corosync does not start, or has exited. Corosync logs each refusal, and the exporter tries once a second. */
+export const SHOW_COROSYNC_LOG =
+  "grep -v 'Denied connection' <(journalctl -u corosync -b)";
+
 /** Title, explanation and suggested command for each reason why Corosync is unreachable. */
 export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
   Record<CorosyncOutage, CorosyncUnreachableDescription>
@@ -45,8 +49,7 @@ export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
     title: 'Corosync refuses clients',
     explanation:
       'Corosync is running, but refuses clients (CS_ERR_TRY_AGAIN). It may be unable to form its first membership',
-    // Corosync logs each refusal, and the exporter tries once a second.
-    command: "grep -v 'Denied connection' <(journalctl -u corosync -b)",
+    command: SHOW_COROSYNC_LOG,
     corosyncMayBeHealthy: false,
   },
   refused: {

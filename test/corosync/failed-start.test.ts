@@ -56,7 +56,9 @@ class MonitoredNode {
 const FAILED_START = {
   state: 'firing',
   cause: expect.stringMatching(/^Corosync was running at .* UTC, and has exited$/),
-  command: expect.stringMatching(/^journalctl -u corosync/),
+  command: expect.stringMatching(
+    /^grep -v 'Denied connection' <\(journalctl -u corosync -b\)/,
+  ),
 };
 
 async function createStoppedNode(

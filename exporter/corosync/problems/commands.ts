@@ -8,9 +8,6 @@ export const COROSYNC_CONF_PATH = '/etc/corosync/corosync.conf';
 export const formatConfigDiffCommand = ({ name }: Node): string =>
   `diff ${COROSYNC_CONF_PATH} <(${wrapCommandInSsh(name, `cat ${COROSYNC_CONF_PATH}`)})`;
 
-/** Shows why Corosync has exited. */
-export const SHOW_COROSYNC_LOG = 'journalctl -u corosync -n 30';
-
 /**
  * Part of the comment of a command that starts Corosync. These units stop with it, but do not
  * start with it. dlm and Pacemaker can fence the other nodes if this one has not rejoined.

@@ -1,12 +1,11 @@
 import type { CheckDefinition } from '../../model/check.ts';
-import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../../model/corosync-unreachable.ts';
+import {
+  COROSYNC_UNREACHABLE_DESCRIPTIONS,
+  SHOW_COROSYNC_LOG,
+} from '../../model/corosync-unreachable.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { FinderInputs } from '../check-inputs.ts';
-import {
-  COROSYNC_CONF_PATH,
-  SEE_START_RUNBOOK,
-  SHOW_COROSYNC_LOG,
-} from './commands.ts';
+import { COROSYNC_CONF_PATH, SEE_START_RUNBOOK } from './commands.ts';
 import {
   describeAbsence,
   describeMoment,

@@ -16,7 +16,6 @@ import { MINUTE_SECONDS } from '../../util/time.ts';
 import type { FinderInputs } from '../check-inputs.ts';
 import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
 import { findNodesOutsidePartition } from '../membership.ts';
-import { SHOW_COROSYNC_LOG } from './commands.ts';
 import {
   describeAbsence,
   describeMoment,
@@ -121,7 +120,7 @@ function explainMissingNode(
   if (isFailedStart(absence, events))
     return {
       cause: `${describeMoment(absence.time, time)}, Corosync on ${node.name} stopped right after it had joined`,
-      command: `${wrapCommandInSshIfRemote(node, localId, SHOW_COROSYNC_LOG)}   # shows why, such as an outdated config_version`,
+      command: `grep -v 'Denied connection' <(${wrapCommandInSshIfRemote(node, localId, 'journalctl -u corosync -b')})   # shows why, such as an outdated config_version`,
     };
   if (isStopLoop(absence, events))
     return {

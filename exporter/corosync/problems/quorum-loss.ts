@@ -9,11 +9,7 @@ import type { FinderInputs } from '../check-inputs.ts';
 import type { ConfiguredNode } from '../config.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import { hasVotequorumFlag, lacksQdeviceVote } from '../votequorum.ts';
-import {
-  formatConfigDiffCommand,
-  SEE_START_RUNBOOK,
-  SHOW_COROSYNC_LOG,
-} from './commands.ts';
+import { formatConfigDiffCommand, SEE_START_RUNBOOK } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { findIsolatingFault } from './own-network.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
@@ -199,7 +195,7 @@ function diagnoseConnectedNonMember(
   if (connected.length === 0) return undefined;
   return {
     evidence: `${formatListWithIsOrAre(connected.map(({ name }) => name))} connected, but not in the membership`,
-    command: SHOW_COROSYNC_LOG,
+    command: 'journalctl -u corosync -n 30',
   };
 }
 
