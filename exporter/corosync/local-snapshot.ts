@@ -10,6 +10,7 @@ export type LocalCorosyncSnapshot = Omit<
   | keyof PeerExportersState
   | keyof DuplicateNodeIdState
   | 'historyStartedAt'
+  | 'hasHadQuorum'
   | 'events'
   | 'measureQuorumPeriods'
 >;

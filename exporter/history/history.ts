@@ -211,6 +211,11 @@ export class EventHistory {
     return this.#store.since;
   }
 
+  /** Whether the local node has had quorum since its Corosync started. */
+  get hasHadQuorum(): boolean {
+    return this.#store.hasHadQuorum;
+  }
+
   /** Why the history is not being saved, if so. */
   get storageError(): string | undefined {
     return this.#store.error;

@@ -155,7 +155,10 @@ export class HistoryRecorder {
   /** Records a snapshot of Corosync, and returns what the history adds to it. */
   recordCorosync(
     snapshot: LocalCorosyncSnapshot,
-  ): Pick<CorosyncState, 'membershipStats' | 'historyStartedAt' | 'events'> {
+  ): Pick<
+    CorosyncState,
+    'membershipStats' | 'historyStartedAt' | 'hasHadQuorum' | 'events'
+  > {
     const [history, guard] = [this.#history, this.#guard];
     guard.run('clock', () => history.applyClockCorrection());
     if (!snapshot.syncing)
@@ -168,7 +171,8 @@ export class HistoryRecorder {
         history.setLocalNodeId(snapshot.localId);
       if (snapshot.up) history.recordHeartbeat();
     });
-    return { membershipStats, historyStartedAt: history.since, events };
+    const { since: historyStartedAt, hasHadQuorum } = history;
+    return { membershipStats, historyStartedAt, hasHadQuorum, events };
   }
 
   /** Returns the joins and leaves of each node, with its failures according to `events`. */

@@ -24,7 +24,11 @@ type Inputs = FinderInputs<
   | 'pendingChanges'
   | 'localLinkFaults'
   | 'usuallyOff'
+  | 'hasHadQuorum'
 >;
+
+/** After a start of Corosync, knet can need about one token timeout to connect. */
+const START_DELAY_PER_TOKEN_TIMEOUT = 1.5;
 
 /**
  * The likely reason why the local partition has no quorum, based on the most specific facts
@@ -100,10 +104,15 @@ export function* findQuorumLoss(
     !watchdogSeconds && watchdog,
     state.manager.quorumWayOut,
   ];
+  const tokenSeconds = state.configuration?.tokenTimeoutSeconds ?? 0;
+  const startSeconds = state.hasHadQuorum
+    ? 0
+    : START_DELAY_PER_TOKEN_TIMEOUT * tokenSeconds;
+  const forSeconds = Math.max(check.forSeconds ?? 0, Math.ceil(startSeconds));
   yield createProblem(
     check,
     { node: state.localNodeName },
-    { cause: sentences.filter(Boolean).join('. '), command },
+    { cause: sentences.filter(Boolean).join('. '), command, forSeconds },
   );
 }
 

@@ -84,12 +84,8 @@ export class AlertPeriodRecorder {
 
   /** The rings show a loss of quorum, but a node that has had none since its start lost none. */
   #isRecorded({ check }: Alert): boolean {
-    if (check.id !== CorosyncNodeWithoutQuorum.id)
-      return check.isRecordedInHistory === true;
-    return !this.#store.localRecords
-      .filter((record) => record.bootId === bootId)
-      .filter(({ quorate, corosyncRestarted }) => quorate || corosyncRestarted)
-      .at(-1)?.quorate;
+    if (check.id === CorosyncNodeWithoutQuorum.id) return !this.#store.hasHadQuorum;
+    return check.isRecordedInHistory === true;
   }
 
   #hasRoomForNamedAlert(checkId: string): boolean {

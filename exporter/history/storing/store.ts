@@ -156,6 +156,15 @@ export class HistoryStore {
     return this.records.filter(isRecordedByLocalNode);
   }
 
+  /** Whether the local node has had quorum since its Corosync started. */
+  get hasHadQuorum(): boolean {
+    const last = this.localRecords
+      .filter((record) => record.bootId === bootId)
+      .filter((each) => each.quorate || each.corosyncRestarted || each.corosyncStopped)
+      .at(-1);
+    return last?.quorate === true && !last.corosyncStopped;
+  }
+
   /** The IDs of the members of all recorded rings. */
   get recordedIds(): ReadonlySet<number> {
     return this.#collectRecordedIds(this.#recordsVersion);
