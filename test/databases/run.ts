@@ -57,7 +57,7 @@ const sequences = Array.from({ length: Number(SEQUENCES) }, (_, index) => ({
     return violations;
   },
 }));
-const outcomes = await runScenarios(sequences, parseRunOptions({ parallel: 5 }));
+const outcomes = await runScenarios(sequences, parseRunOptions());
 exitWithSummary(
   [...outcomes].flatMap(([name, outcome]) => {
     const [first] = outcome instanceof Error ? [outcome.message] : outcome;

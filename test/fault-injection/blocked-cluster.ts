@@ -38,6 +38,7 @@ export const blockedByCrashLoop: Fault = {
   name: 'a crash loop of Corosync on one node blocks the clients of all nodes',
   links: 1,
   tokenMs: 10_000,
+  skipInCloud: 'it has a token timeout of its own',
   // node2 is the last to see the token, so its waits are shorter, and can add up to less than half.
   requiredAlerts: ['CorosyncSyncStuck node1'],
   allowedAlerts: [

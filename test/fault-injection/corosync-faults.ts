@@ -3,6 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bootNodes, type ClusterStack, cutPower } from '../lab/cluster-stack.ts';
+import type { Scrape } from '../lab/exporter.ts';
 import type { Lab } from '../lab/lab.ts';
 import { startQdevice } from '../lab/qdevice.ts';
 import {
@@ -105,6 +106,7 @@ export const corosyncFaults = {
   },
   switchFailure: {
     name: 'the switch fails for 90 s, and every node resets itself',
+    skipInCloud: 'the watchdog resets the nodes before Corosync notices',
     requiredAlerts: ['CorosyncQuorumLost'],
     allowedAlerts: ['CorosyncSilent'],
     firesWithinSeconds: 240,
@@ -158,6 +160,7 @@ export const corosyncFaults = {
   },
   clusterQuorumFlaps: {
     name: 'quorum flaps on all nodes, with eight outages of less than 20 s',
+    skipInCloud: 'knet alone needs longer than that to connect again',
     requiredAlerts: ['CorosyncQuorumFlapping', 'CorosyncQuorumInterrupted'],
     allowedAlerts: [
       // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
@@ -174,6 +177,7 @@ export const corosyncFaults = {
   },
   nodeQuorumFlaps: {
     name: 'quorum flaps on one node, with eight outages of less than 20 s',
+    skipInCloud: 'knet alone needs longer than that to connect again',
     requiredAlerts: ['CorosyncNodeDroppingOut node3'],
     allowedAlerts: [
       // It needs the latest scrapes of node3 and of a peer to fall into an outage.
@@ -330,6 +334,27 @@ export const corosyncFaults = {
       await lab.node(3).stop();
       await sleep(5_000);
       await lab.node(3).start();
+    },
+  },
+  plannedCleanStarts: {
+    name: 'planned: Corosync is stopped for 30 s on each node in turn, and its exporter is read every 2 s',
+    requiredAlerts: [],
+    async inject({ lab, exporters }) {
+      for (const exporter of exporters) {
+        await lab.node(exporter.nodeid).stop();
+        await sleep(30_000);
+        await lab.node(exporter.nodeid).start();
+        // The check would fire for a few seconds, which Prometheus meets only now and then.
+        const isFiring = ({ body }: Scrape): boolean =>
+          body.includes('{check="CorosyncNodeWithoutQuorum",state="firing"');
+        const scrape = await exporter.scrapeUntil(
+          (each) => isFiring(each) || each.value('corosync_quorum_quorate') === 1,
+          120_000,
+          2_000,
+        );
+        if (isFiring(scrape))
+          throw new Error(`CorosyncNodeWithoutQuorum fired on node${exporter.nodeid}`);
+      }
     },
   },
   plannedExporterRestart: {

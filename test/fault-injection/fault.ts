@@ -34,6 +34,8 @@ export interface Fault extends ClusterStackOptions {
   readonly overrides?: CheckOverrides;
   /** The fault is also tested with a scrape interval of one minute. */
   readonly repeatWithSlowScrapes?: boolean;
+  /** Why the case cannot apply with the timeouts of a cloud. */
+  readonly skipInCloud?: string;
   /** Runs before the cluster is checked for health. */
   prepare?(site: ClusterStack): unknown;
   /** Breaks the healthy cluster. */

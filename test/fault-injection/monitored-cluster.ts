@@ -7,7 +7,7 @@ import {
   type ClusterStackOptions,
   startClusterStack,
 } from '../lab/cluster-stack.ts';
-import { enableTwoNode, useTransport } from '../lab/corosync-conf.ts';
+import { enableTwoNode, useCloudTimeouts, useTransport } from '../lab/corosync-conf.ts';
 import { EXPORTER_PATH, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { type CommandResult, pollUntil } from '../lab/processes.ts';
@@ -31,8 +31,9 @@ export interface ClusterSetup
   readonly job?: object;
   /** The default is knet, with two links. */
   readonly transport?: 'udp' | 'udpu';
-  /** The token timeout from the start. It cannot be combined with another change of corosync.conf. */
+  /** The token timeout from the start. */
   readonly tokenMs?: number;
+  readonly hasCloudTimeouts?: boolean;
   /** The release whose alert rules Prometheus loads. The default is `current`. */
   readonly rules?: Release;
   /** Starts the Alertmanagers that Prometheus feeds, and returns their addresses. */
@@ -55,13 +56,17 @@ export async function withMonitoredCluster<T>(
   test: (cluster: MonitoredCluster) => Promise<T>,
 ): Promise<T> {
   const { qdevice, overrides, transport, intervalSeconds, rules = 'current' } = setup;
+  const edits = [
+    setup.twoNode && enableTwoNode,
+    transport && useTransport(transport),
+    setup.tokenMs && setTokenTimeout(setup.tokenMs),
+    setup.hasCloudTimeouts && useCloudTimeouts,
+    qdevice && addQdevice,
+  ].filter((edit) => typeof edit === 'function');
   const lab = await Lab.up({
     nodes: setup.nodes ?? (qdevice ? 2 : 3),
     links: setup.links ?? (transport ? 1 : 2),
-    ...(setup.twoNode && { configure: enableTwoNode }),
-    ...(transport && { configure: useTransport(transport) }),
-    ...(setup.tokenMs && { configure: setTokenTimeout(setup.tokenMs) }),
-    ...(qdevice && { configure: addQdevice }),
+    configure: (text) => edits.reduce((result, edit) => edit(result), text),
   });
   let recorder: AlertRecorder | undefined;
   try {

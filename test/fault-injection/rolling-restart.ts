@@ -33,6 +33,7 @@ export const rollingRestartWithQdevice: Fault = {
   nodes: NODE_IDS.length,
   links: 1,
   qdevice: true,
+  skipInCloud: 'it has a token timeout of its own',
   requiredAlerts: [],
   prepare: (site) =>
     editConfig(site, NODE_IDS, (text) =>

@@ -1,7 +1,8 @@
 // npm run test:faults -- [PATTERN] [--parallel N]
 // Injects faults into real clusters, and verifies the alerts of a real Prometheus with the
-// shipped rules.
+// shipped rules. With CLOUD=1, the clusters have the long timeouts of a cloud.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CLOUD_TIMEOUTS } from '../lab/corosync-conf.ts';
 import { pollUntil } from '../lab/processes.ts';
 import { formatAlertName, matchesAlertName } from '../lab/prometheus.ts';
 import { findCheckId, findTextDefects, formatAlertText } from './alert-text.ts';
@@ -21,6 +22,7 @@ import { exitWithSummary, parseRunOptions, runScenarios } from './scheduler.ts';
 /** A fault with a scrape interval, and the time limits for that interval. */
 interface FaultCase extends Fault {
   readonly intervalSeconds: number;
+  readonly hasCloudTimeouts: boolean;
   readonly firesWithinSeconds: number;
   readonly resolvesWithinSeconds: number;
 }
@@ -65,15 +67,24 @@ async function listEndedChecks({ prometheus }: MonitoredCluster): Promise<string
   return samples.map(({ labels }) => `${labels.check}`);
 }
 
+const hasCloudTimeouts = process.env.CLOUD === '1';
+/** Corosync needs the token and the consensus timeout to notice a fault, and knet one token timeout to connect. */
+const { tokenSeconds, consensusSeconds } = hasCloudTimeouts
+  ? CLOUD_TIMEOUTS
+  : { tokenSeconds: 0, consensusSeconds: 0 };
+
 function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
   // A scrape and an evaluation can each be a minute away.
   const extraSeconds = hasSlowScrapes ? 120 : 0;
   return {
     ...fault,
     name: hasSlowScrapes ? `${fault.name}, scraped once a minute` : fault.name,
+    hasCloudTimeouts,
     intervalSeconds: hasSlowScrapes ? 60 : 15,
-    firesWithinSeconds: (fault.firesWithinSeconds ?? 60) + extraSeconds,
-    resolvesWithinSeconds: (fault.resolvesWithinSeconds ?? 90) + extraSeconds,
+    firesWithinSeconds:
+      (fault.firesWithinSeconds ?? 60) + extraSeconds + tokenSeconds + consensusSeconds,
+    resolvesWithinSeconds:
+      (fault.resolvesWithinSeconds ?? 90) + extraSeconds + tokenSeconds,
   };
 }
 
@@ -245,11 +256,16 @@ function printOutcome(
   console.log(`${[name, ...lines].join('\n').replaceAll('\n', '\n  ')}\n`);
 }
 
-const faults: readonly Fault[] = [
+const options = parseRunOptions();
+const allFaults: readonly Fault[] = [
   corosyncFaults,
   pacemakerFaults,
   proxmoxFaults,
 ].flatMap((group) => Object.values(group));
+const skipped = allFaults.filter(({ skipInCloud }) => hasCloudTimeouts && skipInCloud);
+for (const { name, skipInCloud } of skipped)
+  if (options.pattern.test(name)) console.log(`SKIPPED ${name}: ${skipInCloud}\n`);
+const faults = allFaults.filter((fault) => !skipped.includes(fault));
 const cases = [
   ...faults.map((fault) => createCase(fault, false)),
   ...faults
@@ -262,7 +278,7 @@ const outcomes = await runScenarios(
     estimatedSeconds: fault.firesWithinSeconds + fault.resolvesWithinSeconds,
     run: () => withMonitoredCluster(fault, (cluster) => testFault(fault, cluster)),
   })),
-  parseRunOptions(),
+  options,
 );
 exitWithSummary(
   [...outcomes].flatMap(([name, outcome]) =>

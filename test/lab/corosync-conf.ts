@@ -47,3 +47,16 @@ export const useTransport =
 /** Adds `two_node` to the text of a corosync.conf. */
 export const enableTwoNode = (text: string): string =>
   text.replace('corosync_votequorum', '$&\n  two_node: 1');
+
+/** The timeouts that Azure and AWS prescribe for SAP clusters, in seconds. */
+export const CLOUD_TIMEOUTS = { tokenSeconds: 30, consensusSeconds: 36 } as const;
+
+/** Adds those timeouts to the text of a corosync.conf. */
+export const useCloudTimeouts = (text: string): string =>
+  text.replace(
+    'version: 2',
+    `$&
+  token: ${1000 * CLOUD_TIMEOUTS.tokenSeconds}
+  consensus: ${1000 * CLOUD_TIMEOUTS.consensusSeconds}
+  token_retransmits_before_loss_const: 10`,
+  );
