@@ -1,6 +1,7 @@
 // Compares the meter with a model that knows every millisecond, on simulated announcements.
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { TOKEN_AGE_KEY } from '../../exporter/corosync/progress/announcements.ts';
 import { BlockedTimeMeter } from '../../exporter/corosync/progress/blocked-time.ts';
 import { TotemStateTracker } from '../../exporter/corosync/progress/totem-state.ts';
 import { scaleRuns } from '../support/quick-run.ts';
@@ -41,11 +42,11 @@ function play({ tokenMs, phases, drainSteps, firstTickStep, ageOffsetMs }: Scena
   const drain = () => {
     for (const [name, value] of queue.splice(0)) {
       const key = `stats.srp.${name}`;
-      const blockedMs = totem.handle(
-        { kind: 'cmap', key, change: 'modify', value },
-        timeouts,
-      );
-      if (blockedMs !== undefined) meter.addTick(blockedMs);
+      const event = { kind: 'cmap', key, change: 'modify', value } as const;
+      if (key === TOKEN_AGE_KEY) {
+        totem.handleTick(event);
+        meter.addTick(totem.getBlockedMs(timeouts));
+      } else totem.handleStateChange(event);
     }
   };
   const stats = {

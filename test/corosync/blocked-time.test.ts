@@ -121,7 +121,7 @@ describe('the counter', () => {
     expect(await read(await startMonitor())).toMatchObject({
       up: true,
       blockedSeconds: undefined,
-      measuresBlockedTime: false,
+      isBlockedTimeComplete: false,
     });
   });
 
@@ -130,7 +130,7 @@ describe('the counter', () => {
     const before = (await scrape())(COUNTER);
     corosync.condition = 'stopped';
     expect((await scrape())(COUNTER)).toBeUndefined();
-    expect((await read()).measuresBlockedTime).toBe(true);
+    expect((await read()).isBlockedTimeComplete).toBe(true);
     corosync.condition = 'running';
     await pass(2);
     expect((await scrape())(COUNTER)).toBe(before);
@@ -265,7 +265,7 @@ describe('CorosyncSyncStuck', () => {
     for (const joinsGroups of [false, true])
       expect(await read(await startMonitor({ joinsGroups }))).toMatchObject({
         blockedSeconds: 0,
-        measuresBlockedTime: joinsGroups,
+        isBlockedTimeComplete: joinsGroups,
       });
   });
 

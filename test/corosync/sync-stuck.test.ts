@@ -150,13 +150,13 @@ test('one long wait fires the alert, and separate short ones do not add up', () 
 });
 
 test('without the blocked time, changes that recur within half a minute add up', () => {
-  expect(fires('.....w'.repeat(4), { measuresBlockedTime: false })).toBe(true);
-  expect(fires('......w'.repeat(10), { measuresBlockedTime: false })).toBe(false);
+  expect(fires('.....w'.repeat(4), { isBlockedTimeComplete: false })).toBe(true);
+  expect(fires('......w'.repeat(10), { isBlockedTimeComplete: false })).toBe(false);
 });
 
 test('with the blocked time, short changes do not add up, but one long change fires', () => {
   const measured = {
-    measuresBlockedTime: true,
+    isBlockedTimeComplete: true,
     recentBlockedTime: {
       seconds: 40,
       streakSeconds: 0,

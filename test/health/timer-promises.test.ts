@@ -341,7 +341,7 @@ describe('CorosyncSyncStuck, if the exporter restarts right after the blocked ti
       ...buildCluster(),
       syncing,
       recentBlockedTime,
-      measuresBlockedTime: true,
+      isBlockedTimeComplete: true,
     };
     const [problem] = findProblems(state, 'CorosyncSyncStuck');
     const anyResult = findProblems({ ...state, syncing: true }, 'CorosyncSyncStuck')[0];

@@ -7,7 +7,7 @@ export const TICK_MS = 1_500;
 /** It changes in almost every tick, unless the token rotates without a pause. */
 export const TOKEN_AGE_KEY = 'stats.srp.time_since_token_last_received';
 export const GATHER_COUNT_KEY = 'stats.srp.gather_entered';
-export const OPERATIONAL_COUNT_KEY = 'stats.srp.operational_entered';
+const OPERATIONAL_COUNT_KEY = 'stats.srp.operational_entered';
 
 /** Older releases store the token's arrival in 32 bits, so the age jumps after 49 days of uptime. */
 const TOKEN_CLOCK_RANGE_MS = 2 ** 32;

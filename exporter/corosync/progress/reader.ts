@@ -5,6 +5,7 @@ import { getFailureDetectionSeconds } from '../config.ts';
 import type { CorosyncSession } from '../session.ts';
 import type { CorosyncState } from '../state.ts';
 import type { TrackedCorosyncState } from '../tracked-state.ts';
+import { TOKEN_AGE_KEY } from './announcements.ts';
 import { BlockedTimeMeter } from './blocked-time.ts';
 import { TokenWaitTracker } from './token-wait.ts';
 import { TotemStateTracker, type TotemTimeouts } from './totem-state.ts';
@@ -23,7 +24,7 @@ export type ProgressSnapshot = Pick<
   | 'isTokenOverdue'
   | 'blockedSeconds'
   | 'recentBlockedTime'
-  | 'measuresBlockedTime'
+  | 'isBlockedTimeComplete'
 >;
 
 /**
@@ -39,7 +40,7 @@ export class TotemProgressReader {
   /** Undefined until Corosync has reported the token's age on the current connection. */
   #totem: TotemStateTracker | undefined;
   #isTimingSync = false;
-  #measuresBlockedTime = false;
+  #isBlockedTimeComplete = false;
 
   constructor(
     session: CorosyncSession,
@@ -78,26 +79,28 @@ export class TotemProgressReader {
     syncing,
   }: Pick<CorosyncState, 'up' | 'syncing'>): ProgressSnapshot {
     const isStable = up && !syncing;
-    const canMeasure = this.#canMeasure;
+    const canCountTicks = this.#canCountTicks;
     // The connection to a restarted Corosync has to wait until no change is in progress.
-    if (isStable || canMeasure)
-      this.#measuresBlockedTime = canMeasure && this.#isSyncAnnounced;
-    const totem = isStable && this.#isCurrent ? this.#totem : undefined;
+    if (isStable || canCountTicks)
+      this.#isBlockedTimeComplete = canCountTicks && this.#isSyncAnnounced;
+    const totem = isStable && this.#receivesAnnouncements ? this.#totem : undefined;
     const timeouts = this.#timeouts;
     return {
-      blockedSeconds: up && canMeasure ? this.#meter.totalSeconds : undefined,
+      blockedSeconds: up && canCountTicks ? this.#meter.totalSeconds : undefined,
       recentBlockedTime: this.#meter.recent,
-      measuresBlockedTime: this.#measuresBlockedTime,
+      isBlockedTimeComplete: this.#isBlockedTimeComplete,
       isGathering: timeouts && totem?.isGathering(timeouts),
       isTokenOverdue: totem && this.#updateTokenWait(),
     };
   }
 
   #handleAnnouncement(event: CmapEvent): void {
-    const blockedMs = this.#totem?.handle(event, this.#timeouts);
-    if (blockedMs === undefined) return;
+    const [totem, timeouts] = [this.#totem, this.#timeouts];
+    if (event.key !== TOKEN_AGE_KEY) return totem?.handleStateChange(event);
+    totem?.handleTick(event);
     this.#updateTokenWait();
-    if (this.#canMeasure) this.#meter.addTick(blockedMs);
+    if (totem && timeouts && this.#canCountTicks)
+      this.#meter.addTick(totem.getBlockedMs(timeouts));
   }
 
   /** Returns whether the token is overdue at its last known age. */
@@ -122,7 +125,7 @@ export class TotemProgressReader {
     return (
       this.#session.isHoldingRequests &&
       !this.#tracked.liveness.outage &&
-      this.#canMeasure
+      this.#canCountTicks
     );
   }
 
@@ -131,16 +134,16 @@ export class TotemProgressReader {
     return this.#tracked.membership.hasNodelistEvents || this.#session.joinsGroups;
   }
 
-  get #isCurrent(): boolean {
+  get #receivesAnnouncements(): boolean {
     const { connected, hasDispatchFailed } = this.#session.progress;
     return connected && !hasDispatchFailed;
   }
 
-  get #canMeasure(): boolean {
+  get #canCountTicks(): boolean {
     const { tokenTimeoutSeconds, tokenHoldSeconds = 0 } =
       this.#tracked.config.value ?? {};
     return (
-      this.#isCurrent &&
+      this.#receivesAnnouncements &&
       this.#totem !== undefined &&
       tokenTimeoutSeconds !== undefined &&
       tokenHoldSeconds <= MAX_TOKEN_HOLD_SHARE * tokenTimeoutSeconds

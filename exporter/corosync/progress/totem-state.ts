@@ -1,10 +1,5 @@
 import type { CmapEvent } from '../../../src/index.ts';
-import {
-  GATHER_COUNT_KEY,
-  OPERATIONAL_COUNT_KEY,
-  parseTokenAgeMs,
-  TICK_MS,
-} from './announcements.ts';
+import { GATHER_COUNT_KEY, parseTokenAgeMs, TICK_MS } from './announcements.ts';
 
 /** The token's age grows by one tick at a time, or by two if Corosync's timer is late. */
 const MAX_AGE_GROWTH_MS = 2 * TICK_MS;
@@ -17,6 +12,14 @@ export interface TotemTimeouts {
 }
 
 /**
+ * The state that Totem has last announced. `notedAt` is when the exporter learned that it gathers,
+ * on the monotonic clock. `laterTicks` counts the ticks that have ended since.
+ */
+type TotemPhase =
+  | { readonly name: 'operational' }
+  | { readonly name: 'gathering'; readonly notedAt: number; laterTicks: number };
+
+/**
  * Follows Corosync's announcements on one connection, and decides at each tick whether Totem is
  * blocked.
  *
@@ -26,11 +29,12 @@ export interface TotemTimeouts {
  */
 export class TotemStateTracker {
   #tokenAgeMs: number;
-  /** After `stats.clear` or a freeze, the age jumps. It is no wait, until the next token resets it. */
+  /**
+   * After `stats.clear` or a freeze, the age jumps. It is no wait, until the next token resets it.
+   * The rule of `TokenWaitTracker` would miss every wait shorter than two membership changes.
+   */
   #hasAgeJumped = false;
-  /** When the exporter last learned that Totem gathers, on the monotonic clock. Undefined if it has been operational since. */
-  #gatheredAt: number | undefined;
-  #ticksSinceGather = 0;
+  #phase: TotemPhase = { name: 'operational' };
 
   constructor(tokenAgeMs: number) {
     this.#tokenAgeMs = tokenAgeMs;
@@ -43,35 +47,40 @@ export class TotemStateTracker {
 
   /** Whether Totem is forming a membership now. No tick may be queued. */
   isGathering(timeouts: TotemTimeouts): boolean {
+    const phase = this.#phase;
     // Ticks are missing while the token's age does not change.
-    const elapsedMs = performance.now() - (this.#gatheredAt ?? 0);
-    return this.#wasGatheringAtLastTick(timeouts) && elapsedMs <= timeouts.changeMs;
+    return (
+      phase.name === 'gathering' &&
+      performance.now() - phase.notedAt <= timeouts.changeMs &&
+      this.#wasGatheringAtLastTick(timeouts)
+    );
   }
 
-  /**
-   * Takes one announcement. If it ends a tick, returns for how long Totem is known to have been
-   * blocked up to that tick, which is 0 if it is not blocked.
-   */
-  handle(
-    { key, value }: CmapEvent,
-    timeouts: TotemTimeouts | undefined,
-  ): number | undefined {
-    if (key === OPERATIONAL_COUNT_KEY) {
-      this.#gatheredAt = undefined;
-      return undefined;
-    }
-    if (key === GATHER_COUNT_KEY) {
-      // The change to 0 is `stats.clear`.
-      this.#gatheredAt = Number(value) > 0 ? performance.now() : undefined;
-      this.#ticksSinceGather = 0;
-      return undefined;
-    }
-    this.#ticksSinceGather += 1;
-    const waitMs = this.#updateAge(parseTokenAgeMs(value));
-    if (timeouts === undefined) return 0;
+  /** Takes the announcement that Totem has gathered, or has become operational. */
+  handleStateChange({ key, value }: CmapEvent): void {
+    // The change to 0 is `stats.clear`.
+    this.#phase =
+      key === GATHER_COUNT_KEY && Number(value) > 0
+        ? { name: 'gathering', notedAt: performance.now(), laterTicks: 0 }
+        : { name: 'operational' };
+  }
+
+  /** Takes the announcement of the token's age, which ends a tick. */
+  handleTick({ value }: CmapEvent): void {
+    const ageMs = parseTokenAgeMs(value);
+    const growthMs = ageMs - this.#tokenAgeMs;
+    this.#tokenAgeMs = ageMs;
+    if (ageMs <= MAX_AGE_GROWTH_MS) this.#hasAgeJumped = false;
+    else if (growthMs < 0 || growthMs > MAX_AGE_GROWTH_MS) this.#hasAgeJumped = true;
+    if (this.#phase.name === 'gathering') this.#phase.laterTicks += 1;
+  }
+
+  /** Returns for how long Totem is known to have been blocked up to the last tick. */
+  getBlockedMs(timeouts: TotemTimeouts): number {
     // On an idle ring, the token rests for about a fifth of its timeout.
-    const longWaitMs = waitMs > timeouts.tokenMs / 2 ? waitMs : 0;
-    return Math.max(longWaitMs, this.#wasGatheringAtLastTick(timeouts) ? TICK_MS : 0);
+    const isWaiting = !this.#hasAgeJumped && this.#tokenAgeMs > timeouts.tokenMs / 2;
+    const gatherMs = this.#wasGatheringAtLastTick(timeouts) ? TICK_MS : 0;
+    return Math.max(isWaiting ? this.#tokenAgeMs : 0, gatherMs);
   }
 
   /**
@@ -79,16 +88,7 @@ export class TotemStateTracker {
    * can hide the return to the operational state.
    */
   #wasGatheringAtLastTick({ changeMs }: TotemTimeouts): boolean {
-    const elapsedMs = (this.#ticksSinceGather - 1) * TICK_MS;
-    return this.#gatheredAt !== undefined && elapsedMs <= changeMs;
-  }
-
-  /** Returns for how long Corosync has been waiting for the token, or 0 if that is unknown. */
-  #updateAge(ageMs: number): number {
-    const growthMs = ageMs - this.#tokenAgeMs;
-    this.#tokenAgeMs = ageMs;
-    if (ageMs <= MAX_AGE_GROWTH_MS) this.#hasAgeJumped = false;
-    else if (growthMs < 0 || growthMs > MAX_AGE_GROWTH_MS) this.#hasAgeJumped = true;
-    return this.#hasAgeJumped ? 0 : ageMs;
+    const phase = this.#phase;
+    return phase.name === 'gathering' && (phase.laterTicks - 1) * TICK_MS <= changeMs;
   }
 }
