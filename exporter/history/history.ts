@@ -206,16 +206,6 @@ export class EventHistory {
     );
   }
 
-  /** When the history began, in milliseconds since the epoch. */
-  get since(): number {
-    return this.#store.since;
-  }
-
-  /** Whether the local node has had quorum since its Corosync started. */
-  get hasHadQuorum(): boolean {
-    return this.#store.hasHadQuorum;
-  }
-
   /** Why the history is not being saved, if so. */
   get storageError(): string | undefined {
     return this.#store.error;

@@ -56,6 +56,7 @@ export class HistoryRecorder {
   /** Receives the changes of Corosync, both during and between reads. */
   readonly listener: Omit<CorosyncChangeListener, 'onConfiguration'>;
   readonly #history: EventHistory;
+  readonly #store: HistoryStore;
   readonly #guard: NamedStepExceptionGuard;
   readonly #shutdowns: CleanShutdownDetector;
   readonly #exits: CorosyncExitDetector;
@@ -70,6 +71,7 @@ export class HistoryRecorder {
     const history = new EventHistory({ ...options, store });
     const guard = new NamedStepExceptionGuard(options.onError);
     this.#history = history;
+    this.#store = store;
     this.#guard = guard;
     this.#joinsGroups = options.joinsGroups;
     // The timeline is a new array whenever the records have changed.
@@ -171,7 +173,7 @@ export class HistoryRecorder {
         history.setLocalNodeId(snapshot.localId);
       if (snapshot.up) history.recordHeartbeat();
     });
-    const { since: historyStartedAt, hasHadQuorum } = history;
+    const { since: historyStartedAt, hasHadQuorum } = this.#store;
     return { membershipStats, historyStartedAt, hasHadQuorum, events };
   }
 

@@ -145,10 +145,11 @@ test('the status page renders, whatever value a key of a valid line has', () => 
         .map((each) => (each === line ? { ...each, [key]: damage } : each))
         .map((each, i) => JSON.stringify(i < records.length ? { stay: each } : each))
         .join('\n');
-      const history = new EventHistory({ store: new HistoryStore(text) });
+      const store = new HistoryStore(text);
+      const history = new EventHistory({ store });
       const state = buildCluster({
         events: history.timeline,
-        historyStartedAt: history.since,
+        historyStartedAt: store.since,
       });
       expect(renderPage(state)).toContain('History');
     }),

@@ -157,11 +157,10 @@ test.each([1, 2, 3])(
     );
     vi.advanceTimersByTime(HOUR_MS);
     new EventHistory({ store }).record({ time: Date.now(), kind: 'pause', seconds: 2 });
-    const restarted = new EventHistory({
-      store: new HistoryStore(formatHistoryFile(store)),
-    });
+    const reopened = new HistoryStore(formatHistoryFile(store));
+    const restarted = new EventHistory({ store: reopened });
     expect(listIncidents(restarted, [])).toHaveLength(201);
-    expect(findCompleteSince(restarted.timeline, restarted.since)).toBe(START);
+    expect(findCompleteSince(restarted.timeline, reopened.since)).toBe(START);
   },
 );
 
