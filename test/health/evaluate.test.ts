@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import {
   PacemakerResourceDown,
   PacemakerResourceStarting,
-} from '../../exporter/collectors/pacemaker/checks.ts';
+} from '../../exporter/collectors/pacemaker/checks/services.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { parseLegacyOverrideKey } from '../../exporter/compat/phrases.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';

@@ -7,14 +7,6 @@ import * as resources from './checks/resources.ts';
 import * as sbd from './checks/sbd.ts';
 import * as services from './checks/services.ts';
 
-export * from './checks/fencing.ts';
-export * from './checks/monitoring.ts';
-export * from './checks/nodes.ts';
-export * from './checks/reboot.ts';
-export * from './checks/resources.ts';
-export * from './checks/sbd.ts';
-export * from './checks/services.ts';
-
 /** All Pacemaker checks. Problems of equal severity are listed in this order. */
 export const pacemakerChecks: readonly CheckDefinition[] = [
   sbd.PacemakerSbdDown,

@@ -160,8 +160,17 @@ export const createFailureObstacle = (
   return { kind: 'failed', name, nodes: [node], detail, isRemoteConnection };
 };
 
+/** Lists the failure of each instance that has failed, or is restarting. */
+export const listInstanceFailures = (
+  resource: PacemakerResource,
+  state: PacemakerState,
+): ResourceObstacle[] =>
+  listFailedNodes(resource, state)
+    .map((node) => createFailureObstacle(state, resource.id, node))
+    .map((obstacle) => addWhatForbidsRecovery(obstacle, resource, state));
+
 /** Adds to a resource's own failure the setting that keeps Pacemaker from recovering it. */
-export function addWhatForbidsRecovery(
+function addWhatForbidsRecovery(
   failure: ResourceObstacle,
   resource: PacemakerResource,
   state: PacemakerState,

@@ -9,8 +9,6 @@ import {
 } from './failover-status.ts';
 import { findNodeByName } from './lookup.ts';
 import {
-  addWhatForbidsRecovery,
-  createFailureObstacle,
   findWhyResourceIsDown,
   hasCurrentFailure,
   isAwaitingSimulationResult,
@@ -19,6 +17,7 @@ import {
   isUnmanaged,
   isWantedButNotServing,
   listFailedNodes,
+  listInstanceFailures,
   listInstancesServingClients,
 } from './resource-status.ts';
 import type { ResourcesOfService } from './service-groups.ts';
@@ -124,7 +123,7 @@ function findFault(
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
     return { kind: 'duplicate' };
   if (isServedDespiteFailures(service, state)) {
-    const [failure] = listInstanceFailures(service, state);
+    const [failure] = resources.flatMap((each) => listInstanceFailures(each, state));
     return failure && createStatus('degraded', failure);
   }
   const faulty = resources.filter(
@@ -136,10 +135,7 @@ function findFault(
   );
   const unmanagedIds = new Set(resources.filter(isUnmanaged).map(({ id }) => id));
   // The fault of an unmanaged member is expected, and must not hide that of a managed one.
-  const managedFault =
-    unmanagedIds.size > 0
-      ? faulty.find((each) => isManagedFault(each, unmanagedIds, state))
-      : undefined;
+  const managedFault = faulty.find((each) => isManagedFault(each, unmanagedIds, state));
   const resource = managedFault ?? faulty[0];
   if (resource === undefined) return undefined;
 
@@ -176,23 +172,12 @@ function isServedDespiteFailures(
   );
 }
 
-/** Lists the failure of each instance of a service that has failed, or is restarting. */
-export const listInstanceFailures = (
-  { resources }: ResourcesOfService,
-  state: PacemakerState,
-): ResourceObstacle[] =>
-  resources.flatMap((resource) =>
-    listFailedNodes(resource, state)
-      .map((node) => createFailureObstacle(state, resource.id, node))
-      .map((obstacle) => addWhatForbidsRecovery(obstacle, resource, state)),
-  );
-
 function isManagedFault(
   resource: PacemakerResource,
   unmanagedIds: ReadonlySet<string>,
   state: PacemakerState,
 ): boolean {
-  if (unmanagedIds.has(resource.id)) return false;
+  if (unmanagedIds.size === 0 || unmanagedIds.has(resource.id)) return false;
   const cause = findWhyResourceIsDown(resource, state);
   if (isAwaitingSimulationResult(cause)) return false;
   return (

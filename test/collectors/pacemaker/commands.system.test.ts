@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PacemakerFenceRace } from '../../../exporter/collectors/pacemaker/checks.ts';
+import { PacemakerFenceRace } from '../../../exporter/collectors/pacemaker/checks/fencing.ts';
 import { findFenceRace } from '../../../exporter/collectors/pacemaker/problems/fencing.ts';
 import { buildCluster } from '../../support/states.ts';
 import { extractFix } from './assess.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks.ts';
+import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks/resources.ts';
 import {
   adoptRolesFromMonitors,
   listFailCounts,

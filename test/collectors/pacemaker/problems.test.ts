@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks.ts';
+import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks/resources.ts';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';

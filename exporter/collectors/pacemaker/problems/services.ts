@@ -8,9 +8,8 @@ import { explainObstacleWithNextStep } from '../causes.ts';
 import { PacemakerCloneDegraded } from '../checks/resources.ts';
 import * as checks from '../checks/services.ts';
 import { listFallbackNodes } from '../failed-failover.ts';
-import { isUnmanaged } from '../resource-status.ts';
+import { isUnmanaged, listInstanceFailures } from '../resource-status.ts';
 import { listNodesServingClients } from '../service-groups.ts';
-import { listInstanceFailures } from '../service-status.ts';
 import type { ServiceWithStatus } from '../services.ts';
 import type { PacemakerState } from '../state.ts';
 
@@ -56,15 +55,15 @@ function findServiceProblem(
           ...(status.isRetrying && { blocksRebootOf: 'all' }),
         },
       );
-    case 'degraded':
-      return listInstanceFailures(service, state).map((failure) => {
+    case 'degraded': {
+      const failures = resources.flatMap((each) => listInstanceFailures(each, state));
+      return failures.map((failure) => {
         const { text: cause, command } = explainObstacleWithNextStep(failure);
-        return createProblem(
-          PacemakerCloneDegraded.failed,
-          { resource: `${failure.name}`, node: `${failure.nodes}` },
-          { cause, command, blocksRebootOf, forSeconds },
-        );
+        const labels = { resource: `${failure.name}`, node: `${failure.nodes}` };
+        const ownDetails = { cause, command, blocksRebootOf, forSeconds };
+        return createProblem(PacemakerCloneDegraded.failed, labels, ownDetails);
       });
+    }
     case 'starting':
     case 'moving':
       return createProblem(

@@ -8,7 +8,7 @@ import {
   isKnownHarm,
   isRebootSimulationAwaited,
 } from '../reboot-simulation.ts';
-import { createFailureObstacle } from '../resource-status.ts';
+import { createFailureObstacle, isCloned } from '../resource-status.ts';
 import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
 import type { PacemakerState, SimulatedResourceRisk } from '../state.ts';
 import {
@@ -86,18 +86,14 @@ function reportDegradedClone(
   { resource, node }: SimulatedResourceRisk,
   state: PacemakerState,
 ): Problem | undefined {
-  const {
-    clone,
-    bundle,
-    active = [],
-    starting = [],
-  } = findResourceById(state, resource) ?? {};
+  const found = findResourceById(state, resource);
   // The helper also reports a plain resource that it sees in the middle of its recovery.
-  if (clone === undefined && bundle === undefined) return undefined;
+  if (!found || !isCloned(found)) return undefined;
   // The status can be newer than the simulation.
-  const instance = active.find((each) => each.node === node);
+  const instance = found.active.find((each) => each.node === node);
   const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
-  if (!stillApplies || instance?.failed || starting.includes(node)) return undefined;
+  if (!stillApplies || instance?.failed || found.starting.includes(node))
+    return undefined;
   const obstacle = { ...createFailureObstacle(state, resource, node), kind };
   const { text, command } = explainObstacleWithNextStep(obstacle);
   return createProblem(
