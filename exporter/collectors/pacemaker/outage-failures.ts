@@ -5,7 +5,12 @@ import {
   listResourceEvents,
   type ResourceFailureEvent,
 } from './lookup.ts';
-import { isCloned, isResourceUnavailable, listFailedNodes } from './resource-status.ts';
+import {
+  isCloned,
+  isResourceUnavailable,
+  listFailedNodes,
+  listInstancesServingClients,
+} from './resource-status.ts';
 import type { PacemakerResource, PacemakerState } from './state.ts';
 
 /** How long Pacemaker can need after a failure to begin the next step of its recovery. */
@@ -34,23 +39,29 @@ function listPastFailures(
   state: PacemakerState,
   previous: PacemakerState,
 ): ResourceFailureEvent[] {
-  const { id, busySince, starting } = resource;
+  const { id, active, busySince, starting } = resource;
   const failures = listFailures(state, id);
-  const failedNodes = listFailedNodes(resource, state);
-  const oldBefore = (busySince ?? Date.now()) - MAX_RETRY_DELAY_MS;
-  // A failure that the exporter has not seen before, as after its own start, is judged by its age.
-  const old = failures
-    .filter((each) => !isAmongFailures(each, listFailures(previous, id)))
-    // A failed instance can wait for its recovery for any length of time.
-    .filter(({ node }) => busySince !== undefined || !failedNodes.includes(node))
-    .filter(({ time, durationMs = 0 }) => time + durationMs < oldBefore);
-  const known = old.concat(findResourceById(previous, id)?.pastFailures ?? []);
-  if (isResourceUnavailable(resource)) return known;
-  const recovered = failures.filter(({ node }) => !failedNodes.includes(node));
-  // An instance also looks recovered between the stop and the start of its restart.
-  const replaced = [...recovered.map(({ node }) => node), ...starting];
-  // The others stay, because Pacemaker's list can be incomplete while a node joins.
-  return [...recovered, ...known.filter(({ node }) => !replaced.includes(node))];
+  const known = findResourceById(previous, id)?.pastFailures ?? [];
+  const serves = !isResourceUnavailable(resource);
+  // A failed instance can wait for its recovery for any length of time. But during a
+  // switchover, crm_mon can show an old failure of the former primary again.
+  const waitingNodes = (busySince ? listInstancesServingClients(resource) : active)
+    .filter(({ failed, stopping }) => failed && !stopping)
+    .map(({ node }) => node);
+  const past = failures.filter((failure) => {
+    const { node, time, durationMs = 0 } = failure;
+    const isOld = time + durationMs < (busySince ?? Date.now()) - MAX_RETRY_DELAY_MS;
+    if (serves && !listFailedNodes(resource, state).includes(node)) return true;
+    // An instance also looks recovered between the stop and the start of its restart.
+    if (serves && starting.includes(node) && !isOld) return false;
+    if (isAmongFailures(failure, known)) return true;
+    // A failure that the exporter has not seen before, as after its own start, is judged by its age.
+    const isUnseen = !isAmongFailures(failure, listFailures(previous, id));
+    return isUnseen && isOld && !waitingNodes.includes(node);
+  });
+  // Pacemaker's list can be incomplete while a node joins.
+  const listedNodes = failures.map(({ node }) => node);
+  return [...past, ...known.filter(({ node }) => !listedNodes.includes(node))];
 }
 
 function findOutageFailure(
@@ -60,10 +71,9 @@ function findOutageFailure(
 ): ResourceFailureEvent | undefined {
   if (!isResourceUnavailable(resource)) return undefined;
   const { id, pastFailures } = resource;
+  const events = listResourceEvents(state, id);
   // There can have been a primary between two statuses.
-  const promotion = listResourceEvents(state, id).find(
-    ({ kind }) => kind === 'promoted',
-  );
+  const promotion = events.find(({ kind }) => kind === 'promoted');
   const failures = listFailures(state, id)
     .filter((each) => !isAmongFailures(each, pastFailures))
     .concat(findResourceById(previous, id)?.outageFailure ?? [])

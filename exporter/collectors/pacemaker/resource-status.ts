@@ -250,6 +250,7 @@ export function hasCurrentFailure(
   state: PacemakerState,
 ): boolean {
   const { id, failed, managed, active, pastFailures } = resource;
+  // Pacemaker recovers neither of these, so their failures never become past.
   if (!managed || active.some((each) => each.failureIgnored)) return failed;
   const failure = findLastFailure(state, id, listFailedNodes(resource, state));
   return failed && !(failure && isAmongFailures(failure, pastFailures));

@@ -221,9 +221,9 @@ export interface PacemakerResource {
    * yet.
    */
   readonly starting: readonly string[];
-  /** When the oldest operation that is in progress began, in milliseconds since the epoch. */
+  /** When the oldest operation in progress on any of its nodes began, in milliseconds since the epoch. */
   readonly busySince?: number | undefined;
-  /** For a clone or bundle that is down: the latest failure of this outage. A promotion's comes first. */
+  /** For a clone or bundle that is down: this outage's latest failed promotion, or else its latest failure. */
   readonly outageFailure?: ResourceFailureEvent | undefined;
   /** The failures of a clone or bundle after which it has served its clients. */
   readonly pastFailures?: readonly ResourceFailureEvent[];
@@ -262,17 +262,9 @@ export const SIMULATED_RESOURCE_RISK_KINDS = [
  * A risk to one resource that pacemaker-status found by simulating the cluster, such as a
  * reboot that would stop it or a degraded clone.
  */
-export interface SimulatedResourceRisk {
-  /**
-   * The kind of risk, as listed in `SIMULATED_RESOURCE_RISK_KINDS`. `unrecognized` stands for a kind from a
-   * newer pacemaker-status, which the health checks ignore.
-   */
+export interface SimulatedResourceRisk extends Pick<ResourceObstacle, 'helperKind'> {
+  /** `unrecognized` stands for a kind from a newer pacemaker-status, which the health checks ignore. */
   readonly kind: (typeof SIMULATED_RESOURCE_RISK_KINDS)[number] | 'unrecognized';
-  /**
-   * The kind as pacemaker-status wrote it. Set only if this release does not know that kind,
-   * so that `kind` is `unrecognized`.
-   */
-  readonly helperKind?: string;
   readonly resource: string;
   /**
    * The node whose shutdown or clone instance the risk concerns. Empty if it concerns no

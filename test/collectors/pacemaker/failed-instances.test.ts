@@ -159,6 +159,27 @@ describe('while no instance serves the clients', () => {
     ]);
   });
 
+  test('a new exporter counts a failed instance that waits for the stop of another one', () => {
+    const active = [{ ...plainInstance, stopping: true }, failedReplica];
+    const db = { active, promotable: false, busySince: NOW - MINUTE_MS };
+    expect(listIdentities(buildState(db, NOW - 10 * MINUTE_MS))).toEqual([
+      'PacemakerResourceDown/failed db',
+    ]);
+  });
+
+  test('a planned start does not bring back a failure of two hours ago', () => {
+    const build = (db: Partial<PacemakerResource>) =>
+      buildState(db, NOW - 120 * MINUTE_MS);
+    const starting = { starting: ['node2'], busySince: NOW };
+    expect(
+      listIdentities(
+        build({ active: [primary, replica], failed: false }),
+        build({ active: [primary], ...starting }),
+        build({ active: [plainInstance, replica], ...starting }),
+      ),
+    ).toEqual(STARTING);
+  });
+
   test('the slow stop of a former primary is a move, although the simulation gives no cause', () => {
     const active = [{ ...plainInstance, stopping: true }, replica];
     expect(listIdentities(recovered, buildState({ active, failed: false }))).toEqual([
@@ -176,4 +197,15 @@ test.each([
     .replace(new RegExp(`(id="${container}".*?)failed="false"`), '$1failed="true"');
   const problems = listIdentities(parsePacemakerStatus(xml) as PacemakerState);
   expect(problems.filter((each) => /Degraded|Down/.test(each))).toEqual([expected]);
+});
+
+test('the address of a bundle is no working instance while its container starts', () => {
+  const xml = readRecordedXml('bundle-status')
+    .replace(/<resource id="(httpd|web-\d)".*?<\/resource>/gs, '')
+    .replace(/(id="web-podman-0".*?)failed="false"/, '$1failed="true"')
+    .replace(/(id="web-podman-[12]".*?)role="Started"/g, '$1role="Starting"');
+  const problems = listIdentities(parsePacemakerStatus(xml) as PacemakerState);
+  expect(problems.filter((each) => /Degraded|Down/.test(each))).toEqual([
+    'PacemakerResourceDown/failed web',
+  ]);
 });

@@ -158,8 +158,8 @@ const sortByResultTime = (
 
 /**
  * Gives the instances of a promotable resource the roles that their monitors have found, where
- * crm_mon wrongly shows a failure. It does so for both instances after a takeover by hand, and
- * after a demotion, which overwrites the record of an earlier recovery.
+ * crm_mon wrongly shows a failure. It does so after a takeover by hand, and after a demotion, which
+ * overwrites the record of an earlier recovery. A start in progress can be a real recovery.
  */
 export function adoptRolesFromMonitors(
   resource: PacemakerResource,
@@ -172,8 +172,8 @@ export function adoptRolesFromMonitors(
     const results = sortByResultTime(getOperations(id, instance.node));
     const [newest, previous] = results.reverse();
     const wasDemoted = previous?.task === 'demote' && newest?.rc === '0';
-    const isSuspect = instance.failed && (isUnmanaged(resource) || wasDemoted);
-    const role = isSuspect && newest?.task === 'monitor' && readRole(newest);
+    const mayBeWrong = instance.failed && (isUnmanaged(resource) || wasDemoted);
+    const role = mayBeWrong && newest?.task === 'monitor' && readRole(newest);
     return role
       ? { ...instance, failed: false, promoted: role === 'promoted' }
       : instance;

@@ -121,11 +121,9 @@ function readResource(
   // Pacemaker 2.0 writes ocf::heartbeat:pgsql.
   const agent = String(attributes.resource_agent).replace('::', ':');
   // The containers of a bundle, their connections and their addresses count as the bundle.
-  const isImplicit = BUNDLE_AGENT_TYPES.has(agent.slice(agent.lastIndexOf(':') + 1));
-  const id =
-    bundle !== undefined && isImplicit
-      ? bundle
-      : stripCloneInstanceNumber(attributes.id);
+  const type = agent.slice(agent.lastIndexOf(':') + 1);
+  const owner = BUNDLE_AGENT_TYPES.has(type) ? bundle : undefined;
+  const id = owner ?? stripCloneInstanceNumber(attributes.id);
   const hasRole = isPromotedRole(attributes.role) || isUnpromotedRole(attributes.role);
   const { disabled, disabledBy } = readTargetRole(id, attributes, inherited.disabled);
   const { active, duplicates, starting } = readPlacement(element, agent, hosts);
@@ -145,7 +143,8 @@ function readResource(
     failed:
       isCrmMonTrue(attributes.failed) && !isCrmMonTrue(attributes.failure_ignored),
     dependencies: [],
-    active,
+    // An address can fail its replica, but serves nobody without the container.
+    active: owner && type === 'IPaddr2' ? active.filter((each) => each.failed) : active,
     duplicates,
     starting,
   };
@@ -200,7 +199,7 @@ function mergeInstances(
 ): PacemakerResource {
   const activeByNode = new Map<string, ResourceInstance>();
   for (const instance of [...first.active, ...second.active]) {
-    // The working address of a bundle's replica must not hide its failed container.
+    // A working part of a bundle's replica must not hide a failed one.
     const isFailedPart = second.id === second.bundle && instance.failed;
     if (instance.promoted || isFailedPart || !activeByNode.has(instance.node))
       activeByNode.set(instance.node, instance);

@@ -46,7 +46,6 @@ export function createServiceBlocksRebootPredicate(
   );
   return (service, node) => {
     const { status, resources } = service;
-    if (status.isRetrying) return true;
     if (!OVERRULED_KINDS.has(status.kind) && !hasOnlyIgnoredFailures(service))
       return true;
     const id = findNodeByName(state, node)?.id;
