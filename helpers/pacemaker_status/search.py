@@ -246,11 +246,10 @@ class CauseSearch:
 
     def list_added_instances(self, transition: List[Action]) -> List[Action]:
         """Returns the actions that bring a resource to a further node, unless it only leaves another node for that one."""
-        arrivals = [each for each in transition if each.kind in ('Start', 'Promote', 'Move')]
-        on_new_node = [each for each in arrivals if (each.node, each.subject) not in self.placement.active]
-        # If the new instance becomes the primary, its start is listed as a promotion, or as a move and another start.
-        growing = {each.subject for each in arrivals if each.kind == 'Start' or (each.kind == 'Promote' and each in on_new_node)}
-        return [each for each in on_new_node if each.subject in growing]
+        growing = {each.subject for each in transition if each.adds_instance}
+        # Pacemaker can fill the gap by moving an instance there, and starting a new one in its place.
+        arrivals = [each for each in transition if each.subject in growing and each.kind in ('Start', 'Promote', 'Move')]
+        return [each for each in arrivals if (each.node, each.subject) not in self.placement.active]
 
     def find_restarts_on_rejoin(self) -> Iterator[Element]:
         """Yields the clones that would restart on the other nodes when one node rejoins.

@@ -20,6 +20,8 @@ class Action(NamedTuple):
     is_promoted: bool
     # The subject with its instance number, such as "db:0".
     instance: str
+    # Whether the action adds an instance. The summary omits the start of one that is promoted at once.
+    adds_instance: bool = False
 
 
 ROLES = {'Promoted', 'Master', 'Unpromoted', 'Slave', 'Started', 'Stopped'}
@@ -76,7 +78,8 @@ def parse_summary(summary: str, resolve: ResourceResolver) -> List[Action]:
             nodes = [word for word in destination if word not in ROLES]
             is_promoted = 'Promoted' in destination or 'Master' in destination
             resolved = subject if kind == 'Fence' else resolve(subject)
-            actions.append(Action(kind, resolved, ''.join(nodes[-1:]), is_promoted, subject))
+            adds_instance = kind == 'Start' or change.startswith('Stopped ->')
+            actions.append(Action(kind, resolved, ''.join(nodes[-1:]), is_promoted, subject, adds_instance))
     return actions
 
 

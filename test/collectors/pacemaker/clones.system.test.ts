@@ -222,3 +222,22 @@ test('a database is degraded if the node that it prefers as its primary cannot s
     'PacemakerCloneDegraded/stopped db node1',
   );
 });
+
+test('a database is degraded if Pacemaker would fill the gap by moving the instance of its primary', () => {
+  const cluster = new Scheduler({
+    nodes: 3,
+    resources: clone('db-clone', database, { promotable: 'true' }),
+    constraints:
+      '<rsc_location id="move" rsc="db-clone" role="Promoted" node="node3" score="INFINITY"/>',
+    attributes: {
+      1: { 'master-db': 1000 },
+      2: { 'master-db': 999 },
+      3: { 'master-db': 998 },
+    },
+  });
+  cluster.exceedFailCount('db', 'node1');
+  cluster.settle();
+  expect(cluster.assess().problems.map(formatIdentity)).toContain(
+    'PacemakerCloneDegraded/stopped db node1',
+  );
+});
