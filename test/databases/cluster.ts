@@ -102,6 +102,13 @@ export class DatabaseCluster {
     rmSync(this.#getPath(nodeid, 'db.state'), { force: true });
   }
 
+  /** Clears the moves and the failures. What starts afterwards is an ordinary start. */
+  async cleanUp(): Promise<void> {
+    await this.run('crm_resource --clear --resource db-clone');
+    await this.run('crm_resource --cleanup --resource db');
+    for (const nodeid of this.poweredNodes) this.#removeFiles(nodeid, /^db-failed/);
+  }
+
   failOnce(nodeid: number, action: Action): void {
     writeFileSync(this.#getPath(nodeid, `db-${action}.fail`), '');
   }

@@ -91,10 +91,7 @@ export const steps = {
   'clean up': {
     listTargets: listAny,
     actions: ['start', 'promote'],
-    run: (cluster) =>
-      cluster.run(
-        'crm_resource --clear --resource db-clone && crm_resource --cleanup --resource db',
-      ),
+    run: (cluster) => cluster.cleanUp(),
   },
   'begin a standby': {
     listTargets: (cluster) =>
