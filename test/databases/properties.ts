@@ -20,6 +20,11 @@ interface Report {
   readonly checks: readonly Labels[];
   /** A critical check about the cluster fails, which explains an outage. */
   readonly reportsCause: boolean;
+  /**
+   * The helper has yet to simulate this status, which it does at a limited rate. Until then, the
+   * exporter cannot tell whether a stopped instance is missed, and keeps its earlier warning.
+   */
+  readonly isSimulating: boolean;
 }
 
 const parseSeries = (body: string, metric: string): Labels[] =>
@@ -54,6 +59,8 @@ const formatInstances = (instances: readonly Instance[]): string =>
 export class PropertyChecker {
   /** The number of times that the exporters were judged. */
   sampleCount = 0;
+  /** At the last of those times, the warnings of an exporter could not be judged yet. */
+  awaitsSimulation = false;
   readonly #cluster: DatabaseCluster;
   readonly #timer: NodeJS.Timeout;
   #state = '';
@@ -85,8 +92,10 @@ export class PropertyChecker {
     const reports = await this.#readReports();
     if (this.stateAgeMs < SETTLE_MS || reports.length === 0) return undefined;
     this.sampleCount++;
+    this.awaitsSimulation = reports.some(({ isSimulating }) => isSimulating);
+    const texts = [...new Set(reports.map(formatChecks))].join(' | ');
     return {
-      observation: `${this.#state}: ${[...new Set(reports.map(formatChecks))].join(' | ')}`,
+      observation: `${this.#state}${this.awaitsSimulation ? ', not yet simulated' : ''}: ${texts}`,
       violations: [
         ...reports.flatMap((report) =>
           Array.from(
@@ -112,6 +121,8 @@ export class PropertyChecker {
   async #readReports(): Promise<Report[]> {
     const reports = await Promise.all(
       Array.from(this.#cluster.exporters, async ([nodeid, { exporter, startedAt }]) => {
+        const state = await exporter.scrape('/api/v1/state').catch(() => undefined);
+        const isSimulating = /"settling": ?true/.test(state?.body ?? '');
         const scrape = await exporter.scrape().catch(() => undefined);
         if (scrape?.value('pacemaker_up') !== 1) return [];
         const all = parseSeries(scrape.body, 'corosync_health_check_info');
@@ -123,7 +134,7 @@ export class PropertyChecker {
           ({ check = '', severity }) =>
             severity === 'critical' && CAUSE_CHECKS.includes(check),
         );
-        return { nodeid, startedAt, checks, reportsCause };
+        return { nodeid, startedAt, checks, reportsCause, isSimulating };
       }),
     );
     return reports.flat();
@@ -137,7 +148,8 @@ export class PropertyChecker {
     if (servingNodes.length === 0 && !reportsOutage && !report.reportsCause)
       yield 'has no critical check, although the database is down';
     if (hasCheck(report, 'PacemakerResourceDown') || report.reportsCause) return;
-    for (const { nodeid, hasFailed } of instances) {
+    for (const { nodeid, state, hasFailed } of instances) {
+      if (state === 'stopped' && report.isSimulating) continue;
       const isReported = report.checks.some(({ node }) => node === `node${nodeid}`);
       if (hasFailed && !standbyNodes.has(nodeid) && !isReported)
         yield `says nothing about the failed instance on node${nodeid}`;
@@ -153,6 +165,9 @@ export class PropertyChecker {
       .filter((report) => !mayCountOldFailure(report))
       .map(({ checks }) =>
         checks
+          .filter(
+            ({ check = '' }) => !this.awaitsSimulation || OUTAGE_CHECKS.includes(check),
+          )
           .map(({ check, node }) => `${check} ${node}`)
           .sort()
           .join(),

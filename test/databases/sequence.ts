@@ -81,7 +81,10 @@ async function playStep(
     await cluster.restartExporter(restartedExporter);
   await cluster.waitFor(
     'a lasting state',
-    () => !cluster.isBusy && checker.stateAgeMs > JUDGED_STATE_MS,
+    () =>
+      !cluster.isBusy &&
+      !checker.awaitsSimulation &&
+      checker.stateAgeMs > JUDGED_STATE_MS,
   );
   cluster.removeFaults();
 }
