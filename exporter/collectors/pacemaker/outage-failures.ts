@@ -11,7 +11,7 @@ import {
   listFailedNodes,
   listInstancesServingClients,
 } from './resource-status.ts';
-import type { PacemakerResource, PacemakerState } from './state.ts';
+import type { PacemakerResource, PacemakerState, PastFailure } from './state.ts';
 
 /** How long Pacemaker can need after a failure to begin the next step of its recovery. */
 const MAX_RETRY_DELAY_MS = 5 * 60_000;
@@ -38,30 +38,39 @@ function listPastFailures(
   resource: PacemakerResource,
   state: PacemakerState,
   previous: PacemakerState,
-): ResourceFailureEvent[] {
-  const { id, active, busySince, starting } = resource;
-  const failures = listFailures(state, id);
-  const known = findResourceById(previous, id)?.pastFailures ?? [];
-  const serves = !isResourceUnavailable(resource);
-  // A failed instance can wait for its recovery for any length of time. But during a
-  // switchover, crm_mon can show an old failure of the former primary again.
-  const waitingNodes = (busySince ? listInstancesServingClients(resource) : active)
-    .filter(({ failed, stopping }) => failed && !stopping)
-    .map(({ node }) => node);
-  const past = failures.filter((failure) => {
-    const { node, time, durationMs = 0 } = failure;
-    const isOld = time + durationMs < (busySince ?? Date.now()) - MAX_RETRY_DELAY_MS;
-    if (serves && !listFailedNodes(resource, state).includes(node)) return true;
-    // An instance also looks recovered between the stop and the start of its restart.
-    if (serves && starting.includes(node) && !isOld) return false;
-    if (isAmongFailures(failure, known)) return true;
-    // A failure that the exporter has not seen before, as after its own start, is judged by its age.
-    const isUnseen = !isAmongFailures(failure, listFailures(previous, id));
-    return isUnseen && isOld && !waitingNodes.includes(node);
+): PastFailure[] {
+  const failures = listFailures(state, resource.id);
+  const previouslyPast = findResourceById(previous, resource.id)?.pastFailures ?? [];
+  const isDown = isResourceUnavailable(resource);
+  const past = failures.flatMap((failure) => {
+    const earlier = previouslyPast.find((each) => isAmongFailures(each, [failure]));
+    if (earlier?.isRecovered || (earlier && isDown)) return earlier;
+    const isActive = resource.active.some(({ node }) => node === failure.node);
+    if (!isDown && !listFailedNodes(resource, state).includes(failure.node))
+      return { ...failure, isRecovered: isActive };
+    const isNew = !isAmongFailures(failure, listFailures(previous, resource.id));
+    return isNew && seemsPast(failure, resource)
+      ? { ...failure, isRecovered: true }
+      : [];
   });
   // Pacemaker's list can be incomplete while a node joins.
   const listedNodes = failures.map(({ node }) => node);
-  return [...past, ...known.filter(({ node }) => !listedNodes.includes(node))];
+  return [...past, ...previouslyPast.filter(({ node }) => !listedNodes.includes(node))];
+}
+
+/** Judges a failure that the exporter sees for the first time, as after its own start, by its age. */
+function seemsPast(
+  failure: ResourceFailureEvent,
+  resource: PacemakerResource,
+): boolean {
+  const { node, time, durationMs = 0 } = failure;
+  const { active, busySince } = resource;
+  // During a promotion, a failed replica can be the former primary with an old failure.
+  const instances = busySince ? listInstancesServingClients(resource) : active;
+  // A failed instance can wait for its stop for any length of time.
+  if (instances.some((each) => each.node === node && each.failed && !each.stopping))
+    return false;
+  return time + durationMs < (busySince ?? Date.now()) - MAX_RETRY_DELAY_MS;
 }
 
 function findOutageFailure(

@@ -171,6 +171,12 @@ export interface PacemakerNode {
   readonly fencedBy: readonly (readonly string[])[];
 }
 
+/** A failure of an instance, after which its clone or bundle has served its clients. */
+export interface PastFailure extends ResourceFailureEvent {
+  /** The instance has worked again. Otherwise it is stopped, and its restart revives the failure. */
+  readonly isRecovered: boolean;
+}
+
 /** A primitive resource with all its instances, or the containers of a bundle. */
 export interface PacemakerResource {
   readonly id: string;
@@ -225,8 +231,7 @@ export interface PacemakerResource {
   readonly busySince?: number | undefined;
   /** For a clone or bundle that is down: this outage's latest failed promotion, or else its latest failure. */
   readonly outageFailure?: ResourceFailureEvent | undefined;
-  /** The failures of a clone or bundle after which it has served its clients. */
-  readonly pastFailures?: readonly ResourceFailureEvent[];
+  readonly pastFailures?: readonly PastFailure[];
   /**
    * The nodes on which the resource is active, or promoted, if there are more of them than
    * its configuration allows. Otherwise empty.

@@ -121,13 +121,21 @@ describe('beside an instance that serves the clients', () => {
 describe('while no instance serves the clients', () => {
   const recovered = buildState({ active: [primary, replica], failed: false });
 
-  test('a replica that was still restarting counts as a failure of this outage', () => {
-    const stopped = buildState({ active: [primary], failed: false });
-    const restarting = buildState({ active: [primary], starting: ['node2'] });
-    expect(
-      listIdentities(stopped, restarting, buildState({ starting: ['node2'] })),
-    ).toEqual(['PacemakerResourceDown/stopped db']);
-  });
+  test.each([1, 10])(
+    'a replica that was still restarting after %i minutes counts as a failure of this outage',
+    (minutes) => {
+      const build = (db: Partial<PacemakerResource>) =>
+        buildState(db, NOW - minutes * MINUTE_MS);
+      const starting = { starting: ['node2'], busySince: NOW };
+      expect(
+        listIdentities(
+          build({ active: [primary], failed: false }),
+          build({ active: [primary], ...starting }),
+          build(starting),
+        ),
+      ).toEqual(['PacemakerResourceDown/stopped db']);
+    },
+  );
 
   test.each([true, false])(
     'a slow start after a recovered failure has 15 minutes (promotable: %s)',
@@ -167,18 +175,22 @@ describe('while no instance serves the clients', () => {
     ]);
   });
 
-  test('a planned start does not bring back a failure of two hours ago', () => {
-    const build = (db: Partial<PacemakerResource>) =>
-      buildState(db, NOW - 120 * MINUTE_MS);
-    const starting = { starting: ['node2'], busySince: NOW };
-    expect(
-      listIdentities(
-        build({ active: [primary, replica], failed: false }),
-        build({ active: [primary], ...starting }),
-        build({ active: [plainInstance, replica], ...starting }),
-      ),
-    ).toEqual(STARTING);
-  });
+  test.each([1, 120])(
+    'a planned start does not bring back a failure of %i minutes ago',
+    (minutes) => {
+      const build = (db: Partial<PacemakerResource>) =>
+        buildState(db, NOW - minutes * MINUTE_MS);
+      const starting = { starting: ['node2'], busySince: NOW };
+      expect(
+        listIdentities(
+          build({ active: [primary, replica], failed: false }),
+          build({ active: [primary], failed: false }),
+          build({ active: [primary], ...starting }),
+          build({ active: [plainInstance, replica], ...starting }),
+        ),
+      ).toEqual(STARTING);
+    },
+  );
 
   test('the slow stop of a former primary is a move, although the simulation gives no cause', () => {
     const active = [{ ...plainInstance, stopping: true }, replica];
