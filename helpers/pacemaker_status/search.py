@@ -11,7 +11,7 @@ from .cib_edits import CibCopy
 from .influence import InfluenceGraph
 from .placement import ResourcePlacement, strip_instance_number
 from .system import run_tool, used_cpu_seconds
-from .transition import Action, describe_actions, group_by_subject, list_added_promotions, parse_transition
+from .transition import Action, count_growth, describe_actions, group_by_subject, list_added_promotions, parse_transition
 
 # A search starts no further simulation after this CPU time.
 CPU_LIMIT_SECONDS = 7
@@ -245,11 +245,14 @@ class CauseSearch:
                     yield Element(cause_kind, resource=action.subject, node=action.node)
 
     def list_added_instances(self, transition: List[Action]) -> List[Action]:
-        """Returns the actions that bring a resource to a further node, unless it only leaves another node for that one."""
-        growing = {each.subject for each in transition if each.adds_instance}
+        """Returns the arrivals on a further node, if they leave their resource with more instances than no repair does."""
         # Pacemaker can fill the gap by moving an instance there, and starting a new one in its place.
-        arrivals = [each for each in transition if each.subject in growing and each.kind in ('Start', 'Promote', 'Move')]
-        return [each for each in arrivals if (each.node, each.subject) not in self.placement.active]
+        return [
+            each
+            for each in transition
+            if each.kind in ('Start', 'Promote', 'Move') and (each.node, each.subject) not in self.placement.active
+            if count_growth(each.subject, transition) > count_growth(each.subject, self.simulate_repairs([]))
+        ]
 
     def find_restarts_on_rejoin(self) -> Iterator[Element]:
         """Yields the clones that would restart on the other nodes when one node rejoins.

@@ -127,6 +127,12 @@ def remove_blocked_actions(actions: List[Action], graph: Element, resolve: Resou
     return executable + [each for each in stops if each.subject in blocked_resources]
 
 
+def count_growth(resource: str, transition: List[Action]) -> int:
+    """Returns by how many instances a transition increases those of a resource. The result can be negative."""
+    actions = [each for each in transition if each.subject == resource]
+    return sum(each.adds_instance for each in actions) - sum(each.kind == 'Stop' for each in actions)
+
+
 def list_added_promotions(transition: List[Action]) -> List[Action]:
     """Returns the promotions that replace no other primary."""
     demoted = {action.subject for action in transition if action.kind == 'Demote'}

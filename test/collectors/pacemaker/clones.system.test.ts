@@ -241,3 +241,26 @@ test('a database is degraded if Pacemaker would fill the gap by moving the insta
     'PacemakerCloneDegraded/stopped db node1',
   );
 });
+
+test('a lost instance stays reported while the only other one is about to stop', () => {
+  const cluster = new Scheduler({ resources: clone('web-clone', primitive('web')) });
+  cluster.exceedFailCount('web', 'node1');
+  cluster.settle();
+  cluster.runCommand('crm_standby --node node2 --update on');
+  expect(cluster.assess().problems.map(formatIdentity)).toContain(
+    'PacemakerCloneDegraded/stopped web node1',
+  );
+});
+
+test('a clone is not degraded once a spare node has taken over its instance', () => {
+  const cluster = new Scheduler({
+    nodes: 3,
+    resources: clone('web-clone', primitive('web'), { 'clone-max': 2 }),
+    constraints: '<rsc_location id="prefer" rsc="web-clone" node="node1" score="100"/>',
+  });
+  cluster.exceedFailCount('web', 'node1');
+  cluster.settle();
+  expect(cluster.assess().problems.map(formatIdentity).join()).not.toContain(
+    'Degraded',
+  );
+});
