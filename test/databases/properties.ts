@@ -148,8 +148,12 @@ export class PropertyChecker {
     if (servingNodes.length === 0 && !reportsOutage && !report.reportsCause)
       yield 'has no critical check, although the database is down';
     if (hasCheck(report, 'PacemakerResourceDown') || report.reportsCause) return;
+    // Pacemaker can restart failed instances one at a time, and shows no failure for those that wait.
+    const isRestarting = instances.some(
+      ({ state, hasFailed }) => hasFailed && state !== 'stopped',
+    );
     for (const { nodeid, state, hasFailed } of instances) {
-      if (state === 'stopped' && report.isSimulating) continue;
+      if (state === 'stopped' && (report.isSimulating || isRestarting)) continue;
       const isReported = report.checks.some(({ node }) => node === `node${nodeid}`);
       if (hasFailed && !standbyNodes.has(nodeid) && !isReported)
         yield `says nothing about the failed instance on node${nodeid}`;
