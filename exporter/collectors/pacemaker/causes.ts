@@ -140,14 +140,9 @@ const MAINTENANCE_KINDS = new Set<ResourceObstacleKind>([
 export const isCausedByMaintenance = ({ kind }: ResourceObstacle): boolean =>
   MAINTENANCE_KINDS.has(kind);
 
-/**
- * The explanation for the operator of why a resource cannot run or fail over, with the
- * command to run next.
- */
+/** The explanation for the operator of why a resource cannot run or fail over. */
 export interface ObstacleTextAndNextStep {
-  /**
-   * The reason why the resource cannot run or fail over, as a clause without a final period.
-   */
+  /** A clause without a final period. */
   readonly text: string;
   /**
    * The shell command that the operator should run next. If it changes the cluster, a

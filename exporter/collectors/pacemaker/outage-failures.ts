@@ -34,6 +34,7 @@ export function assignFailuresToOutages(
   return { ...state, resources };
 }
 
+/** Lists the failures that count for no later outage. */
 function listPastFailures(
   resource: PacemakerResource,
   state: PacemakerState,

@@ -79,10 +79,7 @@ export interface PacemakerServiceStatus {
   readonly rebootNextStep?: string;
 }
 
-/**
- * The inputs that the status of a service needs besides crm_mon's output: each node's
- * failover prediction, and the nodes that were removed from corosync.conf.
- */
+/** The inputs that the status of a service needs besides crm_mon's output. */
 export interface PredictionsAndRemovedNodes {
   readonly predictions: FailoverPredictionsByNodeId;
   /** The nodes that Pacemaker still lists, although corosync.conf does not. */

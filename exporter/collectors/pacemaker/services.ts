@@ -24,10 +24,7 @@ export interface ServiceWithStatus extends ResourcesOfService {
   readonly status: PacemakerServiceStatus;
 }
 
-/**
- * Maps each condition of a Pacemaker service to the severity level and the text with which
- * the status page shows it.
- */
+/** How the status page shows each condition of a Pacemaker service. */
 export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
   Record<ServiceStatusKind, Pick<HaServiceStatus, 'level' | 'text' | 'failover'>>
 > = {

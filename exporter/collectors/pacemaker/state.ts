@@ -108,10 +108,6 @@ export interface PacemakerState {
    * merged into one entry.
    */
   readonly resources: readonly PacemakerResource[];
-  /**
-   * The risks that pacemaker-status found by simulating the cluster: resources that a reboot
-   * would stop or start twice, and clones that are degraded or not interleaved.
-   */
   readonly findings?: readonly SimulatedResourceRisk[];
   /**
    * The result of simulating a reboot of the local node. Versions of pacemaker-status before
