@@ -122,6 +122,8 @@ export const corosyncFaults = {
   majorityPowerLoss: {
     name: 'two of three nodes lose power, and return after 100 s',
     requiredAlerts: ['CorosyncQuorumLost'],
+    // The two can regain quorum several seconds before knet connects node1 to them.
+    allowedInCloud: ['CorosyncNodeWithoutQuorum node1'],
     firesWithinSeconds: 240,
     async inject(site) {
       await cutPower(site, 2, 3);

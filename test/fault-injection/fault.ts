@@ -36,6 +36,8 @@ export interface Fault extends ClusterStackOptions {
   readonly repeatWithSlowScrapes?: boolean;
   /** Why the case cannot apply with the timeouts of a cloud. */
   readonly skipInCloud?: string;
+  /** Further alerts that may fire with those timeouts. */
+  readonly allowedInCloud?: readonly string[];
   /** Runs before the cluster is checked for health. */
   prepare?(site: ClusterStack): unknown;
   /** Breaks the healthy cluster. */

@@ -80,6 +80,10 @@ function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
     ...fault,
     name: hasSlowScrapes ? `${fault.name}, scraped once a minute` : fault.name,
     hasCloudTimeouts,
+    allowedAlerts: [
+      ...(fault.allowedAlerts ?? []),
+      ...(hasCloudTimeouts ? (fault.allowedInCloud ?? []) : []),
+    ],
     intervalSeconds: hasSlowScrapes ? 60 : 15,
     firesWithinSeconds:
       (fault.firesWithinSeconds ?? 60) + extraSeconds + tokenSeconds + consensusSeconds,
