@@ -10,6 +10,7 @@ import { testAnsibleRole } from './packages/ansible-role.ts';
 import { testBugReport } from './packages/bug-report.ts';
 import { testChangingCluster } from './packages/changing-cluster.ts';
 import { testDeb } from './packages/deb.ts';
+import { testFailedStarts } from './packages/failed-starts.ts';
 import { testHelperRestarts } from './packages/helper-restarts.ts';
 import { testImage } from './packages/image.ts';
 import { testMixedVersions } from './packages/mixed-versions.ts';
@@ -48,6 +49,7 @@ const parts: Readonly<Record<string, Part>> = {
   'bug-report': testBugReport,
   runbooks: testRunbooks,
   'address-change': testAddressChange,
+  'failed-starts': testFailedStarts,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
   'helpers-bookworm': () => testHelperRestarts('bookworm'),
