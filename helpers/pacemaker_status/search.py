@@ -245,13 +245,14 @@ class CauseSearch:
                     yield Element(cause_kind, resource=action.subject, node=action.node)
 
     def list_added_instances(self, transition: List[Action]) -> List[Action]:
-        """Returns the arrivals on a further node, if they leave their resource with more instances than no repair does."""
+        """Returns one action for each new node of a resource that gains more instances than it would without the repair."""
         # Pacemaker can fill the gap by moving an instance there, and starting a new one in its place.
+        arrivals = {(each.node, each.subject): each for each in transition if each.kind in ('Start', 'Promote', 'Move')}
         return [
-            each
-            for each in transition
-            if each.kind in ('Start', 'Promote', 'Move') and (each.node, each.subject) not in self.placement.active
-            if count_growth(each.subject, transition) > count_growth(each.subject, self.simulate_repairs([]))
+            action
+            for (node, resource), action in arrivals.items()
+            if (node, resource) not in self.placement.active
+            and count_growth(resource, transition) > count_growth(resource, self.simulate_repairs([]))
         ]
 
     def find_restarts_on_rejoin(self) -> Iterator[Element]:

@@ -34,7 +34,7 @@ export function assignFailuresToOutages(
   return { ...state, resources };
 }
 
-/** Lists the failures that count for no later outage. */
+/** Lists the failures after which a resource has served, while the instance was not failed. */
 function listPastFailures(
   resource: PacemakerResource,
   state: PacemakerState,
@@ -45,14 +45,13 @@ function listPastFailures(
   const isDown = isResourceUnavailable(resource);
   const past = failures.flatMap((failure) => {
     const earlier = previouslyPast.find((each) => isAmongFailures(each, [failure]));
-    if (earlier?.isRecovered || (earlier && isDown)) return earlier;
-    const isActive = resource.active.some(({ node }) => node === failure.node);
-    if (!isDown && !listFailedNodes(resource, state).includes(failure.node))
-      return { ...failure, isRecovered: isActive };
+    // An outage revives no failure, but the restart of a stopped instance does.
+    if (earlier && (isDown || earlier.isRecovered)) return earlier;
     const isNew = !isAmongFailures(failure, listFailures(previous, resource.id));
-    return isNew && seemsPast(failure, resource)
-      ? { ...failure, isRecovered: true }
-      : [];
+    if (isNew && seemsPast(failure, resource)) return { ...failure, isRecovered: true };
+    if (isDown || listFailedNodes(resource, state).includes(failure.node)) return [];
+    const isRecovered = resource.active.some(({ node }) => node === failure.node);
+    return { ...failure, isRecovered };
   });
   // Pacemaker's list can be incomplete while a node joins.
   const listedNodes = failures.map(({ node }) => node);

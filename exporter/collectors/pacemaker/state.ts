@@ -169,7 +169,7 @@ export interface PacemakerNode {
 
 /** A failure of an instance, after which its clone or bundle has served its clients. */
 export interface PastFailure extends ResourceFailureEvent {
-  /** The instance has worked again. Otherwise it is stopped, and its restart revives the failure. */
+  /** The instance has worked again, or is assumed to have. Otherwise it is still stopped. */
   readonly isRecovered: boolean;
 }
 

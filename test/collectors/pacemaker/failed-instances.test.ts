@@ -129,6 +129,7 @@ describe('while no instance serves the clients', () => {
       const starting = { starting: ['node2'], busySince: NOW };
       expect(
         listIdentities(
+          build({ active: [primary, failedReplica] }),
           build({ active: [primary], failed: false }),
           build({ active: [primary], ...starting }),
           build(starting),
@@ -191,6 +192,19 @@ describe('while no instance serves the clients', () => {
       ).toEqual(STARTING);
     },
   );
+
+  test('an exporter that starts during a standby does not bring back an old failure', () => {
+    const build = (db: Partial<PacemakerResource>) =>
+      buildState(db, NOW - 120 * MINUTE_MS);
+    const starting = { starting: ['node2'], busySince: NOW };
+    expect(
+      listIdentities(
+        build({ active: [primary], failed: false }),
+        build({ active: [primary], ...starting }),
+        build({ active: [plainInstance, replica], ...starting }),
+      ),
+    ).toEqual(STARTING);
+  });
 
   test('the slow stop of a former primary is a move, although the simulation gives no cause', () => {
     const active = [{ ...plainInstance, stopping: true }, replica];
