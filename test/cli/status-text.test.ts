@@ -121,8 +121,8 @@ describe('status', () => {
         links: node.links.slice(0, 1),
       })),
     };
-    expect(formatStatus(state)).not.toContain('ring1_addr');
-    expect(formatStatus({ ...state, configuration })).toContain('ring1_addr');
+    expect(formatStatus(state)).not.toContain('A second link');
+    expect(formatStatus({ ...state, configuration })).toContain('A second link');
   });
 
   test('names the holder of the reboot lock', () => {
