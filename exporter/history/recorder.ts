@@ -173,7 +173,8 @@ export class HistoryRecorder {
         history.setLocalNodeId(snapshot.localId);
       if (snapshot.up) history.recordHeartbeat();
     });
-    const { since: historyStartedAt, hasHadQuorum } = this.#store;
+    const hasHadQuorum = guard.run('quorum', () => this.#store.hasHadQuorum);
+    const historyStartedAt = this.#store.since;
     return { membershipStats, historyStartedAt, hasHadQuorum, events };
   }
 

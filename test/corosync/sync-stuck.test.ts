@@ -161,7 +161,6 @@ test('with the blocked time, short changes do not add up, but one long change fi
       seconds: 40,
       streakSeconds: 0,
       pauseSeconds: 0,
-      unobservedSeconds: 0,
     },
   };
   expect(fires('...w'.repeat(20), measured)).toBe(false);

@@ -158,11 +158,11 @@ export class HistoryStore {
 
   /** Whether the local node has had quorum since its Corosync started. */
   get hasHadQuorum(): boolean {
-    const last = this.localRecords
-      .filter((record) => record.bootId === bootId)
-      .filter((each) => each.quorate || each.corosyncRestarted || each.corosyncStopped)
-      .at(-1);
-    return last?.quorate === true && !last.corosyncStopped;
+    const records = this.localRecords.filter((record) => record.bootId === bootId);
+    const followsStart = (index: number): boolean | undefined =>
+      records[index]?.corosyncRestarted || records[index - 1]?.corosyncStopped;
+    const decisive = records.filter((each, i) => each.quorate || followsStart(i));
+    return decisive.at(-1)?.quorate === true;
   }
 
   /** The IDs of the members of all recorded rings. */
