@@ -53,7 +53,7 @@ test('a Corosync that has run and exited before the exporter starts does not wai
   await lab.waitForMembership(3, [1, 2, 3]);
   await lab.node(3).stop();
   await startExporter();
-  expect((await readWorstCheck())?.command).toMatch(/^journalctl /);
+  expect((await readWorstCheck())?.command).toMatch(/journalctl -u corosync/);
   expect(await readSecondsUntilAlert()).toBeLessThan(21);
 });
 
