@@ -160,7 +160,8 @@ export class HistoryStore {
   get hasHadQuorum(): boolean {
     const records = this.localRecords.filter((record) => record.bootId === bootId);
     const followsStart = (index: number): boolean | undefined =>
-      records[index]?.corosyncRestarted || records[index - 1]?.corosyncStopped;
+      records[index]?.corosyncRestarted ||
+      (records[index]?.startMissed && records[index - 1]?.corosyncStopped);
     const decisive = records.filter((each, i) => each.quorate || followsStart(i));
     return decisive.at(-1)?.quorate === true;
   }
