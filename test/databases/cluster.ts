@@ -105,8 +105,9 @@ export class DatabaseCluster {
   /** Clears the moves and the failures. What starts afterwards is an ordinary start. */
   async cleanUp(): Promise<void> {
     await this.run('crm_resource --clear --resource db-clone');
-    await this.run('crm_resource --cleanup --resource db');
+    // Pacemaker forgets the failures at once, but the command waits for a running operation.
     for (const nodeid of this.poweredNodes) this.#removeFiles(nodeid, /^db-failed/);
+    await this.run('crm_resource --cleanup --resource db');
   }
 
   failOnce(nodeid: number, action: Action): void {
