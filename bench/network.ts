@@ -2,22 +2,21 @@
 //
 //   npm run bench:network -- [FLAG...] [PART...]
 //
-// Parts: loss, loss-pacemaker, idle, mixed. The default is all of them.
-// idle and mixed run in the background, and the others in the given order.
+// Parts: loss, loss-pacemaker, idle. The default is all of them.
+// idle runs in the background, and the others in the given order.
 //
-//   --release 0.7.0    Measures an earlier release.
+//   --release 1.5.0    Measures an earlier release.
 //   --runs 3           The number of runs of loss and loss-pacemaker.
 //   --loss-seconds 300 The duration of the packet loss.
-//   --idle-minutes 60  The duration of idle. mixed takes the same, but at most five minutes.
+//   --idle-minutes 60  The duration of idle.
 import { parseArgs } from 'node:util';
 import { buildRelease, isRelease } from '../test/lab/releases.ts';
 import { idlePart } from './network/idle.ts';
 import { lossPart, pacemakerLossPart } from './network/loss.ts';
-import { buildOldReleases, mixedPart } from './network/mixed.ts';
 import type { Part, PartOptions } from './network/part.ts';
 import { describeOrigin, runPart } from './report.ts';
 
-const PARTS = [lossPart, pacemakerLossPart, idlePart, mixedPart];
+const PARTS = [lossPart, pacemakerLossPart, idlePart];
 
 const { values, positionals } = parseArgs({
   options: {
@@ -40,7 +39,6 @@ const run = (part: Part) => runPart(part.title, () => part.measure(options));
 
 console.log(describeOrigin());
 buildRelease(options.release);
-if (selected.includes(mixedPart)) buildOldReleases();
 const background = selected.filter((part) => part.runsInBackground).map(run);
 for (const part of selected) if (!part.runsInBackground) await run(part);
 await Promise.all(background);

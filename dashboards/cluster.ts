@@ -1,4 +1,5 @@
 import * as checks from '../exporter/collectors/links/checks.ts';
+import { CorosyncNodeWithoutQuorum } from '../exporter/corosync/checks.ts';
 import { DOCS_URL } from '../exporter/util/version.ts';
 import { nest } from '../scripts/generate/rule.ts';
 import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';
@@ -25,13 +26,10 @@ import {
   type Query,
 } from './query-comments.ts';
 import {
-  classifyQuorumLosses,
-  countRestarts,
-  selectLastingLosses,
-} from './quorum-events.ts';
-import {
+  aggregateStep,
   countEvents,
   countFirstEvents,
+  readGrowth,
   readRange,
   readShareOfTime,
   readStep,
@@ -68,8 +66,11 @@ const currentNodeState = selectNodeState(
   ['4: quorum is unknown.', `4 * ${selectInCluster('corosync_up')}`],
 );
 
+/** The exporters that have reconnected in a step, as they do after a restart of Corosync. */
+const restartedNodes = `max without (library) ${readGrowth(selectInCluster('corosync_library_connects_total', ',library="quorum"'))}`;
+
 /** 0 if Corosync did not respond, or was restarted, at some time in a step. */
-const wasResponding = `(0 * ${countRestarts('cluster="$cluster",')} or ${readLowest('corosync_up')})`;
+const wasResponding = `(0 * ${restartedNodes} or ${readLowest('corosync_up')})`;
 const wasReachable = readLowest('up', `,${JOB_MATCHER}`);
 
 /** A starting Corosync has no quorum, so only a counted or lasting loss takes precedence over its restart. */
@@ -77,12 +78,12 @@ const worstNodeState = describeQuery(
   'the worst state of each node in a step: the first of these that applies',
   selectNodeState(
     [
-      '0: the node counted a loss of quorum that no restart explains.',
-      `0 * (${classifyQuorumLosses('cluster="$cluster",')} == 1)`,
+      '0: the node counted a loss of quorum.',
+      `0 * ${selectRisen(selectInCluster('corosync_quorum_losses_total'))}`,
     ],
     [
       '0: it had no quorum for longer than a start takes.',
-      `0 * (${selectLastingLosses('cluster="$cluster",')})`,
+      `0 * (${aggregateStep('max', selectInCluster('corosync_quorum_lost_seconds'))} > ${CorosyncNodeWithoutQuorum.forSeconds})`,
     ],
     ['2: Corosync was restarted, or did not respond.', `2 + (${wasResponding} == 0)`],
     [
@@ -211,16 +212,7 @@ function selectWorstLinks(metric: string, worst: 'max' | 'min'): string {
 
 const worstLatencies = describeQuery(
   'the highest latency in a step, for the worst links of the time range',
-  joinAlternatives(
-    [
-      'The recent latency.',
-      selectWorstLinks('corosync_link_recent_latency_seconds', 'max'),
-    ],
-    [
-      'The long-term average, only for exporters before 0.7.0.',
-      `${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${readHighest('corosync_exporter_collector_success', ',collector="corosync"')}`,
-    ],
-  ),
+  selectWorstLinks('corosync_link_recent_latency_seconds', 'max'),
 );
 
 /** The dashboard of one cluster: quorum, problems, nodes and links. */
@@ -361,8 +353,7 @@ export const clusterDashboard = createDashboard(
     createPanel({
       type: 'timeseries',
       title: 'Latency of the 6 worst working links, and 6 failed ones',
-      description:
-        'The longest recent round trip in each step. Exporters before 0.7.0 report only a long-term average.',
+      description: 'The longest recent round trip in each step.',
       queries: {
         [LINK_LEGEND]: worstLatencies,
       },
@@ -392,7 +383,7 @@ export const clusterDashboard = createDashboard(
         type: 'timeseries',
         title: 'Blocked share of the time',
         description:
-          'The share of three minutes in which Corosync waited long for the token, formed a membership, or synchronized. With quorum, CorosyncSyncStuck fires at 50 %. A longer step can show its average instead, so zoom in on a peak. This needs Corosync 3 and version 1.4.0 of the exporter.',
+          'The share of three minutes in which Corosync waited long for the token, formed a membership, or synchronized. With quorum, CorosyncSyncStuck fires at 50 %. A longer step can show its average instead, so zoom in on a peak. This needs Corosync 3.',
         queries: {
           '{{instance}}': describeQuery(
             'the share of the time in which Corosync was blocked',

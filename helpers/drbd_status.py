@@ -280,7 +280,7 @@ class ReplicaHistory:
         }
 
     def serialize(self) -> str:
-        """Returns the content of the state file. Exporters before 0.6.0 read the same lines in the output file."""
+        """Returns the content of the state file."""
         return ''.join(f'since {since} {key}\n' for key, since in sorted(self.stale_since.items()))
 
     def save(self) -> None:
@@ -336,7 +336,7 @@ def main(
             history.save()
             text = json.dumps(resources)
             digest_line = format_digest_line(resources, text)
-            overwrite(f'{output_directory}/drbd', f'{now}\n{history.serialize()}{text}\n==> {now}\n{digest_line}')
+            overwrite(f'{output_directory}/drbd', f'{now}\n{text}\n==> {now}\n{digest_line}')
         sleep(RETRY_SECONDS if failures == 1 else INTERVAL_SECONDS)
 
 

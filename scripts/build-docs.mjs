@@ -37,8 +37,6 @@ const toAnchor = (heading) =>
 function resolveLink(href) {
   const [path, anchor] = href.split(/(?=#)/);
   if (href.startsWith('#') || /^\w+:/.test(href)) return href;
-  if (path === 'problems.md')
-    return `alerts${anchor ?? '#problem-phrases-of-earlier-releases'}`;
   const page = PAGES.find((name) => path === `${name}.md`);
   return page
     ? `${page}${anchor ?? ''}`
@@ -80,23 +78,9 @@ const marked = new Marked({
   },
 });
 
-/**
- * Appends the index of phrases to the alert reference, because the manual's `sed` command
- * points the links of `CorosyncProblem` there too. An alert's own entry keeps its anchor.
- */
-function appendPhrases(reference) {
-  const anchors = reference.match(/(?<=^#+ ).*/gm).map(toAnchor);
-  const phrases = readFileSync('docs/problems.md', 'utf8').replace(
-    /<a id="(.*?)"><\/a>/g,
-    (element, id) => (anchors.includes(id) ? '' : element),
-  );
-  return `${reference}\n#${phrases}`;
-}
-
 mkdirSync('dist/docs', { recursive: true });
 for (const page of PAGES) {
-  const source = readFileSync(`docs/${page}.md`, 'utf8');
-  const markdown = page === 'alerts' ? appendPhrases(source) : source;
+  const markdown = readFileSync(`docs/${page}.md`, 'utf8');
   const [, title] = /^# (.*)/.exec(markdown);
   writeFileSync(
     `dist/docs/${page}.html`,

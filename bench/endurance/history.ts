@@ -1,15 +1,12 @@
+import {
+  isFailure,
+  listDepartures,
+  listHistoryLines,
+} from '../../test/support/history-lines.ts';
 import { type EnduranceCluster, NODE_IDS, type NodeFailure } from './cluster.ts';
 
 /** How far the time of a reported failure may be from that of the injected one. */
 const TIME_TOLERANCE_MS = 60_000;
-
-/** The fields of an event in /api/v1/state that describe a node failure. */
-interface ApiEvent {
-  readonly kind: string;
-  readonly time: number;
-  readonly node: { readonly id: number };
-  readonly died?: boolean;
-}
 
 /**
  * Compares the event history and the failure counters of a node with the injected failures.
@@ -40,11 +37,15 @@ async function describeReported(
   self: number,
 ): Promise<string> {
   const exporter = cluster.getExporter(self);
-  const { body } = await exporter.scrape('/api/v1/state');
-  const events: readonly ApiEvent[] = JSON.parse(body).changes;
-  const failures = events
-    .filter(({ kind }) => kind === 'loss')
-    .map(({ node, died, time }) => ({ node: node.id, crashed: died === true, time }));
+  const { body } = await exporter.scrape('/api/v1/history');
+  const names = NODE_IDS.map((id) => `node${id}`);
+  const failures = listDepartures(listHistoryLines(body), names)
+    .filter(isFailure)
+    .map(({ node, kind, time }) => ({
+      node: Number(node.replace('node', '')),
+      crashed: kind === 'crashed',
+      time,
+    }));
   const { value } = await exporter.scrape();
   const counts = NODE_IDS.map((id) =>
     value(`corosync_membership_node_losses_total{node_id="${id}",node="node${id}"}`),

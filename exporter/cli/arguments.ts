@@ -18,12 +18,6 @@ import {
 
 const SEE_HELP = 'See corosync-exporter --help';
 
-/** The flags of one command that earlier releases accepted with every command. */
-const FLAGS_ACCEPTED_EVERYWHERE: ReadonlySet<string> = new Set([
-  'now',
-  ...ACTION_FLAGS.map(({ name }) => name),
-]);
-
 type FlagValues = Readonly<Record<string, unknown>>;
 
 /** The parsed arguments of the program. */
@@ -120,8 +114,8 @@ function validateCommandFlags(command: CommandName, values: FlagValues): void {
     const owners = COMMAND_NAMES.filter((owner) =>
       COMMANDS[owner].flags.some(({ name }) => name === flag),
     );
-    const isAccepted = owners.includes(command) || FLAGS_ACCEPTED_EVERYWHERE.has(flag);
-    if (owners.length > 0 && !isAccepted)
+    // Any command shows the version, as it shows its help.
+    if (owners.length > 0 && !owners.includes(command) && flag !== 'version')
       throw new ConfigError(`--${flag} is only for ${formatList(owners)}. ${SEE_HELP}`);
   }
   if (values.force && !values.release)

@@ -42,7 +42,7 @@ export interface SettingsFileStatus {
 }
 
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */
-export class EmptyReplyError extends Error {}
+class EmptyReplyError extends Error {}
 
 /** How long a command waits for a reply on the control socket by default. */
 const DEFAULT_TIMEOUT_MS = 12_000;

@@ -62,8 +62,6 @@ export interface RebootContribution<State> {
   readonly blockers: readonly RebootBlocker<State>[];
   /** The inputs of checks whose absence the blockers judge, instead of the unknown checks. */
   readonly judgedInputs?: readonly string[];
-  /** Only the exporter on the node to reboot has the proof, so an older one leaves it unknown. */
-  readonly isProvenByTarget?: boolean;
   /** Returns the component's own steps for a reboot that loses quorum, if it is in use. */
   listStepsWithoutQuorum?(
     state: State,

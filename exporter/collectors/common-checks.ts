@@ -16,13 +16,9 @@ export const CorosyncExporterHelperMissing: CheckDefinition<'software' | 'node'>
   impact:
     'Its metrics are missing and its checks do not run, so a fault can go unnoticed.',
   rebootRefusal: { kind: 'unknown', permanent: true },
-  legacy: ['{software}', 'is not watched'],
 };
 
-/**
- * Fails when a helper program on the host, which reads the status of Pacemaker or DRBD for
- * the exporter, is from an older release than the exporter.
- */
+/** Fails when the output of a helper program lacks something that this exporter needs. */
 export const CorosyncExporterHelperOutdated: CheckDefinition<'helper' | 'node'> = {
   id: 'CorosyncExporterHelperOutdated',
   severity: 'warning',
@@ -32,7 +28,6 @@ export const CorosyncExporterHelperOutdated: CheckDefinition<'helper' | 'node'> 
   impact: 'Some checks cannot run, and reboots are refused.',
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'unknown', permanent: true },
-  legacy: ['{helper}', 'is older than this exporter'],
 };
 
 /**
@@ -48,5 +43,4 @@ export const CorosyncExporterEmptySelection: CheckDefinition<'setting'> = {
   summary: 'The setting {setting} selects nothing',
   impact: 'The metrics that it should add are missing.',
   inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck'],
-  legacy: ['{setting}', 'selects nothing'],
 };

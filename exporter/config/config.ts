@@ -99,6 +99,10 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
     const alternative = fullName ? `, or write ${fullName}` : '';
     throw error(`indent the settings below it${alternative}`);
   }
+  if (key.split('.')[0] === 'problems')
+    throw error(
+      'unknown setting. Write checks:, and below it the IDs that corosync-exporter check prints',
+    );
   const parent = names.find((name) => key.startsWith(`${name}.`));
   if (parent) throw error(`${parent} takes one value. Put it in quotes`);
   const negated = names.find((name) => key === `no-${name}`);

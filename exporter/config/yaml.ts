@@ -217,12 +217,11 @@ export async function readYamlText(file: string): Promise<string> {
   if (bytes.length > MAX_KIB * 1024) {
     throw new ConfigError(`${file}: too large. Write at most ${MAX_KIB} KiB`);
   }
-  const text = new TextDecoder(detectEncoding(bytes)).decode(bytes);
+  const text = new TextDecoder().decode(bytes);
   if (text.includes('\0')) {
     throw new ConfigError(`${file}: not a text file. Save it in UTF-8`);
   }
-  // Text copied from a web page can contain no-break spaces.
-  return text.replace(/\r\n?/g, '\n').replaceAll('\xA0', ' ');
+  return text.replace(/\r\n?/g, '\n');
 }
 
 /**
@@ -239,11 +238,4 @@ async function readUpToLimit(file: string): Promise<Buffer> {
       `${file}: cannot be read (${code}). Check the path and the permissions`,
     );
   }
-}
-
-/** Detects UTF-16, which some editors save, by its byte order mark. */
-function detectEncoding(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2);
-  if (mark === 'fffe') return 'utf-16le';
-  return mark === 'feff' ? 'utf-16be' : 'utf-8';
 }

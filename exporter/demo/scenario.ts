@@ -5,6 +5,8 @@ import {
   decodeLockGroupMessage,
   encodeLockGroupMessage,
 } from '../formats/lock-messages.ts';
+import { encodePeerGroupMessage } from '../formats/peer-messages.ts';
+import { SAFE } from '../model/reboot.ts';
 import { SimulatedCorosync } from './simulated-corosync.ts';
 import { createDemoPacemakerReader } from './simulated-pacemaker.ts';
 
@@ -39,9 +41,6 @@ interface Phase {
   /** The local Corosync does not respond. */
   readonly frozen?: boolean;
 }
-
-/** The keys of a peer report that tell that its exporter answers reboot requests. */
-const CURRENT_EXPORTER_REPORT = { stays: [], dryRun: true };
 
 const HEALTHY: Phase = { durationMs: HEALTHY_PHASE_MS };
 
@@ -82,6 +81,7 @@ export function createDemoCorosync(): SimulatedCorosync {
   for (const id of NODE_IDS)
     for (const number of id === LOCAL_NODE_ID ? [0] : LINK_NUMBERS)
       setSimulatedLinkState(corosync, id, number, true);
+  corosync.onMulticast = (message, group) => approveReboot(corosync, message, group);
   applyPhase(corosync, HEALTHY);
   return corosync;
 }
@@ -95,13 +95,12 @@ export interface DemoCluster {
 /** Creates the healthy cluster of `--demo`, and injects its faults in an endless loop. */
 export function startDemoCluster(): DemoCluster {
   const corosync = createDemoCorosync();
-  corosync.onMulticast = (message, group) => approveReboot(corosync, message, group);
   let current = HEALTHY;
   let tokenLostAt = Number.NEGATIVE_INFINITY;
   void runPhases((phase) => {
     current = phase;
     if (phase.absent) tokenLostAt = performance.now();
-    applyPhase(corosync, phase, CURRENT_EXPORTER_REPORT);
+    applyPhase(corosync, phase);
   });
   setInterval(() => {
     for (const id of NODE_IDS)
@@ -109,7 +108,7 @@ export function startDemoCluster(): DemoCluster {
         simulateLinkPings(corosync, id, number, { sent: 1 });
   }, PING_INTERVAL_MS);
   setInterval(() => {
-    if (!current.frozen) sendPeerReports(corosync, current, CURRENT_EXPORTER_REPORT);
+    if (!current.frozen) sendPeerReports(corosync, current);
   }, PEER_REPORT_INTERVAL_MS);
   setInterval(() => {
     const waitMs = Math.round(performance.now() - tokenLostAt);
@@ -128,13 +127,16 @@ function approveReboot(corosync: SimulatedCorosync, text: string, group: string)
   const message = decodeLockGroupMessage(text);
   if (message?.kind !== 'request' && message?.kind !== 'dryRun') return;
   const { requestId } = message;
+  const verdict = encodeLockGroupMessage({ kind: 'verdict', requestId, verdict: SAFE });
   const reply = encodeLockGroupMessage({
     kind: 'reply',
     requestId,
     refusal: undefined,
   });
-  for (const id of corosync.members)
-    if (id !== LOCAL_NODE_ID) corosync.deliver(id, reply, group);
+  for (const id of corosync.members.filter((each) => each !== LOCAL_NODE_ID)) {
+    if (id === message.nodeId) corosync.deliver(id, verdict, group);
+    corosync.deliver(id, reply, group);
+  }
 }
 
 async function runPhases(enter: (phase: Phase) => void): Promise<never> {
@@ -162,11 +164,7 @@ export function buildDemoNodeCmapKeys(id: number): Record<string, string | numbe
   };
 }
 
-function applyPhase(
-  corosync: SimulatedCorosync,
-  phase: Phase,
-  reportKeys: object = {},
-): void {
+function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
   const { absent = [], frozen = false } = phase;
   corosync.condition = frozen ? 'frozen' : 'running';
   if (frozen) return;
@@ -182,7 +180,7 @@ function applyPhase(
         number,
         !localDownLinks[id]?.includes(number),
       );
-  sendPeerReports(corosync, phase, reportKeys);
+  sendPeerReports(corosync, phase);
   corosync.join(members);
 }
 
@@ -198,15 +196,15 @@ function listDownLinks(
 }
 
 /** Delivers a report from each simulated peer that the local node can reach. */
-function sendPeerReports(
-  corosync: SimulatedCorosync,
-  phase: Phase,
-  reportKeys: object,
-): void {
+function sendPeerReports(corosync: SimulatedCorosync, phase: Phase): void {
   for (const id of NODE_IDS) {
     if (id === LOCAL_NODE_ID || phase.absent?.includes(id)) continue;
-    const report = { quorate: true, down: listDownLinks(phase, id), notReady: [] };
-    corosync.deliver(id, JSON.stringify({ ...report, ...reportKeys }));
+    const report = {
+      quorate: true,
+      downLinks: listDownLinks(phase, id),
+      blockedResources: [],
+    };
+    corosync.deliver(id, encodePeerGroupMessage({ kind: 'report', report }));
   }
 }
 

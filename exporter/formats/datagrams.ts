@@ -27,7 +27,7 @@ function compress(json: string): string | undefined {
 }
 
 /** Restores JSON from raw DEFLATE in Base64. Undefined if it is invalid or too large. */
-export function decompress(data: string): string | undefined {
+function decompress(data: string): string | undefined {
   try {
     const maxOutputLength = MAX_UNCOMPRESSED_KIB * 1024;
     return inflateRawSync(Buffer.from(data, 'base64'), { maxOutputLength }).toString();

@@ -1,4 +1,4 @@
-// The IDs of events, which earlier releases have fixed. Do not reword anything here.
+// The IDs of events, which stored histories and peers rely on. Do not reword anything here.
 
 import type { CorosyncUnreachableReason } from '../model/corosync-unreachable.ts';
 import { type ClusterEvent, hasCleanShutdownMarker } from '../model/event.ts';
@@ -9,9 +9,7 @@ import { type ClusterEvent, hasCleanShutdownMarker } from '../model/event.ts';
  */
 export function getEventId(event: ClusterEvent): string {
   const { id, from, time } = event;
-  return (
-    id ?? `${getLegacyEventIdPrefix(event)} ${from?.time ?? time} ${from?.id ?? ''}`
-  );
+  return id ?? `${getEventIdPrefix(event)} ${from?.time ?? time} ${from?.id ?? ''}`;
 }
 
 /**
@@ -36,11 +34,10 @@ const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncUnreachableReason, string>> = {
 };
 
 /**
- * The text with which the ID of an event begins: its title in versions 0.4 to 0.6. IDs are
- * stored and sent to peers, so a different text would duplicate events during an upgrade.
- * These texts are never displayed.
+ * The text with which the ID of an event begins. IDs are stored and sent to peers, so a different
+ * text would duplicate events during an upgrade. These texts are never displayed.
  */
-function getLegacyEventIdPrefix(event: ClusterEvent): string {
+function getEventIdPrefix(event: ClusterEvent): string {
   const { from } = event;
   switch (event.kind) {
     case 'up':

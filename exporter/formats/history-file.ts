@@ -1,11 +1,10 @@
 // The lines of the history file. docs/formats/history-file.md specifies the format.
 
-import { listNotesOfFullLegacyHistory } from '../compat/full-history.ts';
-import { convertV1HeartbeatToMembershipRecord } from '../compat/history-file-1.ts';
-import type { MembershipRecord } from '../history/membership-record.ts';
-import type { ClusterEvent } from '../model/event.ts';
+import { type ClusterEvent, createGeneralEvictionNote } from '../model/event.ts';
 import { isClusterEvent, isKnownEventKind } from '../model/event-validation.ts';
+import type { MembershipRecord } from '../model/membership-record.ts';
 import { isTimestampMs, parseJsonObject } from '../util/validate.ts';
+import { convertV1HeartbeatToMembershipRecord } from './history-file-1.ts';
 import {
   parseMembershipRecord,
   serializeMembershipRecord,
@@ -17,10 +16,12 @@ export const HISTORY_FILE_NAME = 'story';
 /** The format that this version writes. It must be able to read all earlier ones. */
 const FORMAT_VERSION = 3;
 
+/** How many events about neither a resource nor an operator fit into a file from before 0.9.0. */
+const UNNOTED_EVENT_LIMIT = 200;
+
 /**
  * The JSON key under which a line of the history file holds a membership record. The record
- * is nested, because version 0.5.0 takes any line with a top-level `boot` for the start of a
- * boot.
+ * is nested, because a line with a top-level `boot` is the start of a boot in format 1.
  */
 const RECORD_KEY = 'stay';
 
@@ -68,8 +69,8 @@ export function parseHistoryFile(text: string, bootId: string): ParsedHistoryFil
     )
       damagedLineCount += 1;
   }
-  if (lines[0]?.format && !lines[0].notesEvictions)
-    events.push(...listNotesOfFullLegacyHistory(events));
+  if (lines[0]?.format && !lines[0].notesEvictions && mayHaveDroppedEvents(events))
+    events.push(createGeneralEvictionNote(Date.now()));
   return {
     since: lines.map(({ since }) => since).find(isTimestampMs) as number | undefined,
     events,
@@ -77,6 +78,11 @@ export function parseHistoryFile(text: string, bootId: string): ParsedHistoryFil
     damagedLineCount,
   };
 }
+
+/** Whether a file without `notesEvictions` was full. Its writer then dropped new events without a note. */
+const mayHaveDroppedEvents = (events: readonly ClusterEvent[]): boolean =>
+  events.filter((event) => !('resource' in event) && event.kind !== 'operator')
+    .length >= UNNOTED_EVENT_LIMIT;
 
 /** Returns the text of a complete history file in the current format. */
 export function formatHistoryFile({

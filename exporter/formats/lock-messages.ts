@@ -1,13 +1,7 @@
-// The messages in the CPG group of the reboot lock. docs/formats/peer-messages.md describes
-// them, and peer-messages.ts encodes those that version 0.6.0 understands.
+// The messages in the CPG group of the reboot lock. docs/formats/peer-messages.md describes them.
 
 import type { RebootVerdict } from '../model/reboot.ts';
 import { parseJsonObject } from '../util/validate.ts';
-import {
-  decodeRebootLockMessage,
-  encodeRebootLockMessage,
-  type RebootLockMessage,
-} from './peer-messages.ts';
 import { decodeVerdict, toWireVerdict } from './reboot-verdict.ts';
 
 /**
@@ -32,15 +26,23 @@ export interface ActiveAndReleasedLockClaims {
   readonly releasedIds: readonly string[];
 }
 
-/**
- * Any message in the CPG group of the reboot lock. Version 0.6.0 ignores all but a
- * `RebootLockMessage`.
- */
+/** Any message in the CPG group of the reboot lock. */
 export type LockGroupMessage =
-  | RebootLockMessage
+  /** Asks every exporter whether a node may reboot. */
+  | { readonly kind: 'request'; readonly requestId: string; readonly nodeId: number }
+  /** One exporter's answer. Without `refusal`, it approves the request. */
+  | {
+      readonly kind: 'reply';
+      readonly requestId: string;
+      readonly refusal: string | undefined;
+      /** In a refusal: retrying the reboot request later will not help. */
+      readonly permanent?: boolean | undefined;
+    }
+  /** Withdraws a request that was denied, so that another node can take the lock. */
+  | { readonly kind: 'release'; readonly requestId: string }
   /** Asks every exporter whether a node could reboot, and claims nothing. */
   | { readonly kind: 'dryRun'; readonly requestId: string; readonly nodeId: number }
-  /** Precedes a reply, with all that the reply has no keys for. Since version 0.8.0. */
+  /** Precedes a reply, with all that the reply has no keys for. */
   | {
       readonly kind: 'verdict';
       readonly requestId: string;
@@ -52,6 +54,16 @@ export type LockGroupMessage =
 /** Encodes a message for the CPG group of the reboot lock as JSON. */
 export function encodeLockGroupMessage(message: LockGroupMessage): string {
   switch (message.kind) {
+    case 'request':
+      return JSON.stringify({ question: message.requestId, reboot: message.nodeId });
+    case 'reply':
+      return JSON.stringify({
+        question: message.requestId,
+        reason: message.refusal ?? '',
+        permanent: message.permanent || undefined,
+      });
+    case 'release':
+      return JSON.stringify({ question: message.requestId, over: true });
     case 'dryRun':
       return JSON.stringify({ dryRun: message.requestId, nodeId: message.nodeId });
     case 'verdict':
@@ -61,19 +73,16 @@ export function encodeLockGroupMessage(message: LockGroupMessage): string {
       });
     case 'handover':
       return JSON.stringify({ claims: message.claims, released: message.releasedIds });
-    default:
-      return encodeRebootLockMessage(message);
   }
 }
 
 /**
  * Decodes and validates a message from the CPG group of the reboot lock. Returns undefined
- * for any other text.
+ * for any other text, since every process that Corosync admits can write to the group.
  */
 export function decodeLockGroupMessage(text: string): LockGroupMessage | undefined {
-  const legacy = decodeRebootLockMessage(text);
-  if (legacy !== undefined) return legacy;
   const fields = parseJsonObject(text);
+  if (isString(fields.question)) return decodeQuestion(fields.question, fields);
   const { dryRun, nodeId, claims, released, verdict: requestId } = fields;
   if (isString(requestId)) {
     const verdict = decodeVerdict(fields);
@@ -91,6 +100,22 @@ export function decodeLockGroupMessage(text: string): LockGroupMessage | undefin
 
 const isString = (value: unknown): value is string => typeof value === 'string';
 const isInteger = (value: unknown): value is number => Number.isInteger(value);
+
+/** Decodes one of the three messages that have their request ID in the key `question`. */
+function decodeQuestion(
+  requestId: string,
+  { reboot, reason, permanent, over }: Readonly<Record<string, unknown>>,
+): LockGroupMessage | undefined {
+  if (isInteger(reboot)) return { kind: 'request', requestId, nodeId: reboot };
+  if (isString(reason))
+    return {
+      kind: 'reply',
+      requestId,
+      refusal: reason || undefined,
+      ...(permanent === true && { permanent }),
+    };
+  return over === true ? { kind: 'release', requestId } : undefined;
+}
 
 function decodeClaim(value: unknown): WireRebootLockClaim | undefined {
   const { requestId, nodeId, remainingMs, bootId } = Object(value);

@@ -1,24 +1,77 @@
-// Serializes membership records with the keys that version 0.6.0 released. The history file
-// and peer messages share this format: see docs/formats/history-file.md.
+// Serializes membership records. The history file and peer messages share this format: see
+// docs/formats/history-file.md.
 
 import type {
   MembershipRecord,
   NodeDepartureObservation,
-} from '../history/membership-record.ts';
+} from '../model/membership-record.ts';
 import {
-  isWireMembershipRecord,
-  type WireMembershipRecord,
-} from '../model/history-sync.ts';
-import { isNumberList, isStringList } from '../util/validate.ts';
+  isBoolean,
+  isDurationMs,
+  isNumberList,
+  isStringList,
+  isTimestampMs,
+} from '../util/validate.ts';
 
-/**
- * A node's record of one Corosync membership, in the JSON form of the history file. It has
- * the keys that are sent to peers, plus the local-only `names`, `uptime` and `stops`.
- */
-export interface SerializedMembershipRecord extends WireMembershipRecord {
+/** One node's record of one Corosync ring, with the keys under which it is stored and sent. */
+export interface SerializedMembershipRecord {
+  /** The ring's sequence number. Each change of quorum within the ring adds 1/64. */
+  readonly ring: number;
+  /** The node ID of the ring's representative. */
+  readonly former: number;
+  readonly members: readonly number[];
+  readonly quorate: boolean;
+  /** The ID of the node that recorded the ring. */
+  readonly by: number;
+  /** The kernel boot ID of the node that recorded the ring. */
+  readonly boot: string;
+  /** The whole boot ID, in the first record of a boot. */
+  readonly journal?: string | undefined;
+  /** When the ring formed, in milliseconds since the epoch on that node's clock. */
+  readonly from: number;
+  /**
+   * How long the node was in the ring: the milliseconds from `from` to its last update of
+   * this record, on a monotonic clock.
+   */
+  readonly lasted: number;
+  /**
+   * How often the start time in `from` has been adjusted because the node's wall clock was
+   * corrected.
+   */
+  readonly corrected?: number | undefined;
+  /** The ring had formed before the exporter connected. */
+  readonly late?: boolean | undefined;
+  /** Corosync was restarted before this ring. */
+  readonly restarted?: boolean | undefined;
+  /** The exporter was stopped cleanly during this ring. */
+  readonly ended?: boolean | undefined;
+  /** Corosync was stopped cleanly during this ring. */
+  readonly stopped?: boolean | undefined;
+  /** Without quorum: the timeout of the node's armed watchdog, in seconds. */
+  readonly watchdog?: number | undefined;
+  /** The members of the previous ring that are not in this one, by node ID. */
+  readonly left?: Readonly<Record<number, SerializedNodeDeparture>> | undefined;
+  /** The services that ran only on the recording node. */
+  readonly services?: readonly string[] | undefined;
+  /**
+   * The percentage of time in which tasks stalled on the recording node (Linux PSI), by the
+   * resource that they waited for, at the last periodic update of this record.
+   */
+  readonly pressure?: Readonly<Record<string, number>> | undefined;
+  // The remaining keys are stored, but not sent to peers.
   readonly names?: Readonly<Record<number, string>> | undefined;
   readonly uptime?: number | undefined;
   readonly stops?: number | undefined;
+}
+
+/** How a node left a ring, with the keys under which it is stored and sent. */
+interface SerializedNodeDeparture {
+  /** Which program announced a clean shutdown, if any. */
+  readonly goodbye?: 'corosync' | 'exporter' | undefined;
+  /** If the node held the reboot lock: for how many more milliseconds. */
+  readonly approved?: number | undefined;
+  /** The services that ran only on the node that left. */
+  readonly services?: readonly string[] | undefined;
 }
 
 /** Converts a membership record to the form that is stored and sent to peers. */
@@ -90,12 +143,31 @@ export function parseMembershipRecord(value: unknown): MembershipRecord | undefi
 }
 
 function isSerializedRecord(value: unknown): value is SerializedMembershipRecord {
-  const { uptime = 0, stops = 0, names = {} } = Object(value);
+  const record = Object(value);
+  const {
+    ring,
+    former,
+    by,
+    corrected = 0,
+    watchdog = 0,
+    uptime = 0,
+    stops = 0,
+    names = {},
+  } = record;
+  const pressure = Object.values(Object(record.pressure));
+  const departures = Object.values(Object(record.left)).map(Object);
   return (
-    isWireMembershipRecord(value) &&
-    isNumberList([uptime, stops]) &&
+    isNumberList([ring, former, by, corrected, watchdog, uptime, stops, ...pressure]) &&
     names instanceof Object &&
-    isStringList(Object.values(names))
+    isStringList(Object.values(names)) &&
+    departures.every(({ approved = 0 }) => isDurationMs(approved)) &&
+    isTimestampMs(record.from) &&
+    isDurationMs(record.lasted) &&
+    record.pressure !== null &&
+    isNumberList(record.members) &&
+    isStringList([record.boot, record.journal ?? '']) &&
+    isBoolean(record.quorate) &&
+    [record, ...departures].every(({ services = [] }) => isStringList(services))
   );
 }
 

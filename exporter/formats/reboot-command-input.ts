@@ -1,6 +1,5 @@
 // What may-reboot adds to its request on the control socket: Ceph's answer, and then the rest,
-// each as JSON. Version 0.7.0 ignores the second field. Version 0.6.0 does not recognize a
-// request with either, so it cannot approve a reboot that Ceph has refused.
+// each as JSON.
 
 import { isCephOkToStopResult } from '../model/ceph.ts';
 import type { CorosyncTestResult, RebootCommandInput } from '../model/reboot.ts';

@@ -1,15 +1,14 @@
 import { readFileSync, renameSync, statSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  getAlertTimerFileKey,
   type ProblemWithDuration,
   parseAlertTimerFile,
   type SavedFailingCheckDuration,
   serializeAlertTimerFile,
 } from '../formats/timer-file.ts';
-import type { Problem } from '../model/problem.ts';
+import { getProblemKey, type Problem } from '../model/problem.ts';
 import { log } from '../util/log.ts';
+import { replaceFile } from '../util/replace-file.ts';
 
 const SAVE_INTERVAL_SECONDS = 30;
 /**
@@ -59,7 +58,7 @@ export class AlertTimerStore {
   /** Returns when a problem began, if it was already active before the restart. */
   findStartTime(problem: Problem): number | undefined {
     if (getSeconds() - this.#loadedAt > RESTORE_WINDOW_SECONDS) this.#restored.clear();
-    const timer = this.#restored.get(getAlertTimerFileKey(problem));
+    const timer = this.#restored.get(getProblemKey(problem));
     if (timer === undefined) return undefined;
     // Time spent pending under a longer delay, as during planned work, does not count.
     const { activeSeconds, forSeconds } = timer;
@@ -85,8 +84,7 @@ export class AlertTimerStore {
     // of an empty file does not matter.
     if (active.length === 0 && this.#isFileEmpty) return;
     this.#isWriting = true;
-    void writeFile(`${this.#file}.new`, serializeAlertTimerFile(active))
-      .then(() => rename(`${this.#file}.new`, this.#file))
+    void replaceFile(this.#file, serializeAlertTimerFile(active))
       .then(() => {
         this.#isFileEmpty = active.length === 0;
       })

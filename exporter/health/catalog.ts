@@ -45,6 +45,5 @@ export const PROMETHEUS_ONLY_ALERTS = [
   'CorosyncClusterLabelAmbiguous',
   'CorosyncTargetLabelConflict',
   'CorosyncExporterDown',
-  'CorosyncExporterOld',
   'CorosyncProblem',
 ] as const;

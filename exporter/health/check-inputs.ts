@@ -1,5 +1,4 @@
 import { collectors } from '../collectors/index.ts';
-import { legacySelectorNamesKnownObjects } from '../compat/phrases.ts';
 import type { CheckInputReaders, CheckInputs } from '../corosync/check-inputs.ts';
 import type { CheckInput } from '../model/check-finder.ts';
 import type { ResourceManagerState } from '../model/service.ts';
@@ -41,11 +40,8 @@ function listUnusedOverrideKeys(
   const names = listKnownNames(state, manager);
   if (names === undefined) return undefined;
   const isUsed = ({ selector }: AlertDelayOverride): boolean =>
-    'checkId' in selector
-      ? names.has(selector.subject ?? '') && fitsCheck(selector, state, manager)
-      : legacySelectorNamesKnownObjects(selector, names);
-  // One legacy key can list several subjects.
-  return [...new Set(specific.filter((each) => !isUsed(each)).map(({ key }) => key))];
+    names.has(selector.subject ?? '') && fitsCheck(selector, state, manager);
+  return specific.filter((each) => !isUsed(each)).map(({ key }) => key);
 }
 
 /**

@@ -20,7 +20,6 @@ export const CorosyncExporterCollectorFailed = defineCheck({
   perInstance: true,
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'unknown', permanent: false },
-  legacy: ['The exporter', 'cannot judge'],
   needs: ['collectorErrors', 'localNodeName'],
   find: ({ collectorErrors, localNodeName }, check) =>
     Object.entries(collectorErrors).map(([collector, cause]) =>

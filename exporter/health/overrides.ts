@@ -1,7 +1,3 @@
-import {
-  type LegacyOverrideKeyPattern,
-  matchesLegacySelector,
-} from '../compat/phrases.ts';
 import type { Problem } from '../model/problem.ts';
 
 /** Selects the results of one check, optionally only those for one node or resource. */
@@ -18,7 +14,7 @@ export interface CheckResultSelector {
 export interface AlertDelayOverride {
   /** The key as the operator wrote it. */
   readonly key: string;
-  readonly selector: CheckResultSelector | LegacyOverrideKeyPattern;
+  readonly selector: CheckResultSelector;
   /** The new delay. Infinity mutes the check. */
   readonly forSeconds: number;
 }
@@ -27,9 +23,9 @@ const MUTED = 'muted in exporter.yml';
 
 /**
  * Applies the matching alert delay from exporter.yml to a problem. An entry for one node or
- * resource wins over a general one, and an entry by check ID over one in the wording of
- * release 0.6.0. A muted problem becomes informational: it remains on the status page, and
- * still blocks reboots. `failing` are the other problems, whose mute this one can inherit.
+ * resource wins over a general one. A muted problem becomes informational: it remains on the
+ * status page, and still blocks reboots. `failing` are the other problems, whose mute this one can
+ * inherit.
  */
 export function applyAlertDelayOverrides(
   problem: Problem,
@@ -71,9 +67,7 @@ function findInheritedMute(
   return override?.forSeconds === Infinity ? override : undefined;
 }
 
-function matches(selector: AlertDelayOverride['selector'], problem: Problem): boolean {
-  if (!('checkId' in selector)) return matchesLegacySelector(selector, problem);
-  const { checkId, subject } = selector;
+function matches({ checkId, subject }: CheckResultSelector, problem: Problem): boolean {
   if (checkId !== problem.check.id) return false;
   // A node ID could be mistaken for the number of a link or volume.
   const { node_id: _, ...labels } = problem.labels;
@@ -81,4 +75,4 @@ function matches(selector: AlertDelayOverride['selector'], problem: Problem): bo
 }
 
 const getSpecificity = ({ selector }: AlertDelayOverride): number =>
-  (selector.subject === undefined ? 0 : 2) + ('checkId' in selector ? 1 : 0);
+  Number(selector.subject !== undefined);

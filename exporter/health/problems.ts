@@ -18,7 +18,7 @@ export const createCollectorFailureProblem = (
 export const createExceededLimitProblem = (
   check: CheckDefinition<'input' | 'node'>,
   node: string,
-  { input, cause, command, blocksReboots, isInformational }: ExceededInputLimit,
+  { input, cause, command, blocksReboots }: ExceededInputLimit,
 ): Problem =>
   createProblem(
     check,
@@ -27,6 +27,5 @@ export const createExceededLimitProblem = (
       cause,
       command,
       blocksRebootOf: blocksReboots ? 'all' : undefined,
-      forSeconds: isInformational ? Infinity : undefined,
     },
   );

@@ -1,15 +1,15 @@
-import { getEventsForLegacyPeers } from '../compat/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
-import { parsePeerHistory, serializePeerHistory } from '../formats/history-message.ts';
 import { explainAbsence } from '../model/absence.ts';
 import { type ClusterEvent, getAbsence, isNodeDeparture } from '../model/event.ts';
-import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
 import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent, ResourceManagerState } from '../model/service.ts';
+import type {
+  ReceivedPeerHistory,
+  ReportedClocks,
+  SharedHistory,
+} from '../model/shared-history.ts';
 import { memoizeLast } from '../util/memoize.ts';
-import { bootId } from './clock.ts';
-import { selectEventsToShare } from './exchanging/shared-events.ts';
 import { addEvidenceToDepartures } from './explaining/absence-evidence.ts';
 import {
   type DerivedMembershipEvents,
@@ -19,6 +19,7 @@ import { buildTimeline } from './explaining/timeline.ts';
 import { FailureCounter, type NodeFailureStats } from './failure-counter.ts';
 import { PEER_WAIT_MS, RecordCloser } from './record-closer.ts';
 import { AlertPeriodRecorder } from './recording/alert-periods.ts';
+import type { LastRecordedMembership } from './recording/clean-shutdown.ts';
 import { CloneStateDetector } from './recording/clone-states.ts';
 import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
@@ -28,6 +29,7 @@ import {
   endAbsencesOfRemovedNodes,
   type Removals,
 } from './removals.ts';
+import { selectEventsToShare } from './shared-events.ts';
 import { HistoryStore } from './storing/store.ts';
 
 /** An exporter shares all of this period's records and events that only it could observe. */
@@ -41,16 +43,6 @@ export interface EventHistoryOptions {
   readonly store?: HistoryStore | undefined;
   /** Looks up the name of a node. By default, a node is named after its ID. */
   readonly resolveNode?: ((id: number) => Node) | undefined;
-}
-
-/** The membership that the history last recorded for the local node. */
-export interface LastRecordedMembership {
-  readonly members: readonly number[];
-  /**
-   * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync had received
-   * when the membership began.
-   */
-  readonly shutdownCount: number | undefined;
 }
 
 /**
@@ -144,24 +136,18 @@ export class EventHistory {
     }));
   });
   readonly #selectSharedCached = memoizeLast(
-    (
-      derived: DerivedMembershipEvents | undefined,
-      _eventsVersion: number,
-      _recordsVersion: number,
-    ): WirePeerHistory => {
+    (_eventsVersion: number, _recordsVersion: number): SharedHistory => {
       const since = Date.now() - SHARED_PERIOD_MS;
-      const legacyEvents = derived ? getEventsForLegacyPeers(derived) : [];
       const earliest = this.#store.firstRecordAfterClosing?.startedAt ?? 0;
       // A peer would take a loss of quorum from pruned records for that of this node alone.
       // What precedes closed records can have happened in another cluster.
       const observed = this.#store.events.filter(
         ({ kind, clock, time }) => (kind !== 'quorum' || clock) && time >= earliest,
       );
-      return serializePeerHistory({
-        events: selectEventsToShare([...observed, ...legacyEvents], since),
+      return {
+        events: selectEventsToShare(observed, since),
         records: this.#membershipLog.getRecordsToShare(since),
-        bootId,
-      });
+      };
     },
   );
 
@@ -405,23 +391,22 @@ export class EventHistory {
    * Merges the events and records in a peer's message, and measures that peer's clock. `now` is
    * the time on the local clock.
    */
-  receive(nodeId: number, history: ReceivedPeerHistory, now: number): void {
-    const message = parsePeerHistory(history);
-    // A current exporter sends its history later than its report.
-    if (!history.isPaced) this.#waitForPeersUntil = 0;
-    if (message.records?.length) {
+  receive(nodeId: number, message: ReceivedPeerHistory, now: number): void {
+    this.#waitForPeersUntil = 0;
+    if (message.records.length > 0) {
       this.#closer.closeIfSuccessorHasRecords(message.records, this.#nodes);
       this.#membershipLog.merge(message.records);
       this.#closer.limitRecords();
     }
+    this.#eventLog.merge(this.resolveNode(nodeId), message, now);
+  }
+
+  /** Measures a peer's clock by its report, which also has that peer's measurement of the local clock. */
+  receiveClocks(nodeId: number, clocks: ReportedClocks, now: number): void {
     const peer = this.resolveNode(nodeId);
-    this.#eventLog.merge(peer, message, now);
-    // Only a report has the peer's measurement of the clocks.
-    if (history.isPaced)
-      this.#eventLog.peerClocks.setLocalLead(
-        peer.name,
-        history.clockLeads?.[this.#localNodeId ?? 0],
-      );
+    const { peerClocks } = this.#eventLog;
+    peerClocks.measure(peer, clocks, now);
+    peerClocks.setLocalLead(peer.name, clocks.clockLeads?.[this.#localNodeId ?? 0]);
   }
 
   /** How many seconds the peers' clocks are ahead, by node ID. Undefined if none is. */
@@ -431,12 +416,11 @@ export class EventHistory {
 
   /**
    * Returns the events and records that the peers should have. The result is reused until
-   * something changes. A peer before version 0.6.0 needs the derived events too.
+   * something changes.
    */
-  getSharedHistory(hasLegacyPeer = false): WirePeerHistory {
+  getSharedHistory(): SharedHistory {
     const { eventsVersion, recordsVersion } = this.#store;
-    const derived = hasLegacyPeer ? this.#derived : undefined;
-    return this.#selectSharedCached(derived, eventsVersion, recordsVersion);
+    return this.#selectSharedCached(eventsVersion, recordsVersion);
   }
 
   /**

@@ -1,16 +1,16 @@
 import { getEventId } from '../formats/event-id.ts';
 import type { ClusterEvent } from '../model/event.ts';
+import { getRingId, type MembershipRecord } from '../model/membership-record.ts';
 import type { Node } from '../model/node.ts';
-import { type LogFields, log } from '../util/log.ts';
-import { memoizeLast } from '../util/memoize.ts';
-import { bootId } from './clock.ts';
-import { getRingId, type MembershipRecord } from './membership-record.ts';
-import type { MembershipChange, MembershipLog } from './recording/membership-log.ts';
-import { dateRemoval, findFirstRingAfterRemovals, type Removals } from './removals.ts';
 import {
   advanceRingSequenceForQuorumChange,
   getRingSequence,
-} from './ring-position.ts';
+} from '../model/ring-position.ts';
+import { type LogFields, log } from '../util/log.ts';
+import { memoizeLast } from '../util/memoize.ts';
+import { bootId } from './clocks/clock.ts';
+import type { MembershipChange, MembershipLog } from './recording/membership-log.ts';
+import { dateRemoval, findFirstRingAfterRemovals, type Removals } from './removals.ts';
 import {
   detachObservedEvents,
   endStoredAbsences,

@@ -4,7 +4,6 @@ import type { LocalCorosyncSnapshot } from '../corosync/local-snapshot.ts';
 import type { CorosyncChangeListener } from '../corosync/snapshot-reader-options.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { ClusterEvent, QuorumPeriodsByEvent } from '../model/event.ts';
-import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
 import type { RebootLockState } from '../model/peers.ts';
 import type { Alert } from '../model/problem.ts';
@@ -13,6 +12,11 @@ import type {
   ResourceManagerEvent,
   ResourceManagerState,
 } from '../model/service.ts';
+import {
+  NO_SHARED_HISTORY,
+  type PeerHistoryUpdate,
+  type SharedHistory,
+} from '../model/shared-history.ts';
 import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { EventHistory, type EventHistoryOptions } from './history.ts';
@@ -221,23 +225,24 @@ export class HistoryRecorder {
 
   /** Merges the peers' messages, and returns what the peers should be sent. */
   exchange(
-    messages: Iterable<{
-      readonly nodeId: number;
-      readonly history: ReceivedPeerHistory;
-    }>,
-    hasLegacyPeer: boolean,
+    { clocks, messages }: PeerHistoryUpdate,
     now: number,
   ): {
-    readonly shared: WirePeerHistory;
+    readonly shared: SharedHistory;
     readonly clockLeads: Readonly<Record<number, number>> | undefined;
   } {
     const shared = this.#guard.run('exchange', () => {
-      for (const { nodeId, history } of messages)
+      for (const [nodeId, each] of clocks)
+        this.#history.receiveClocks(nodeId, each, now);
+      for (const [nodeId, history] of messages)
         this.#history.receive(nodeId, history, now);
       this.#history.reportDerivedEvents();
-      return this.#history.getSharedHistory(hasLegacyPeer);
+      return this.#history.getSharedHistory();
     });
-    return { shared: shared ?? {}, clockLeads: this.#history.clockLeads };
+    return {
+      shared: shared ?? NO_SHARED_HISTORY,
+      clockLeads: this.#history.clockLeads,
+    };
   }
 
   /** Records the alerts and the state of the resource manager. */

@@ -11,15 +11,15 @@ import {
   type NodeDepartureEvent,
   type NodeFailureEvent,
 } from '../model/event.ts';
-import { bootId } from './clock.ts';
-import { CLOCK_SKEW_TOLERANCE_MS } from './exchanging/clock-offset.ts';
-import type { DerivedMembershipEvents } from './explaining/derive-events.ts';
-import { createRingHasMemberPredicate } from './explaining/rings.ts';
 import {
   getRingId,
   isRecordedByLocalNode,
   type MembershipRecord,
-} from './membership-record.ts';
+} from '../model/membership-record.ts';
+import { bootId } from './clocks/clock.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from './clocks/clock-offset.ts';
+import type { DerivedMembershipEvents } from './explaining/derive-events.ts';
+import { createRingHasMemberPredicate } from './explaining/rings.ts';
 
 /** How long after the start of Corosync an exporter can still have the previous nodelist. */
 const NODELIST_DELAY_MS = 30_000;

@@ -29,7 +29,7 @@ export type NodeDepartureKind =
   | 'shutDown'
   | 'left';
 
-/** Observations about an absence. Their keys and values appear in /api/v1/state. */
+/** Observations about an absence. Their keys and values are stored in the history file. */
 export interface AbsenceEvidence {
   /**
    * What the node's own records show.

@@ -110,11 +110,6 @@ export interface CheckDefinition<Label extends string = string> {
    * such a check cannot be evaluated, a reboot is not proven to be safe.
    */
   readonly rebootRefusal?: CheckRebootRefusal;
-  /**
-   * How releases before 0.7.0 identified the problem: a template for the label `about`,
-   * and the phrase in the label `problem`. A new check omits this.
-   */
-  readonly legacy?: readonly [about: string, phrase: string];
   /** What the check needs, and how it is found. `defineCheck` sets it. */
   readonly finder?: CheckFinder;
 }

@@ -1,4 +1,6 @@
 import {
+  type FieldValidators,
+  hasFields,
   isBoolean,
   isDurationMs,
   isListOf,
@@ -6,20 +8,21 @@ import {
   isString,
   isStringList,
   isTimestampMs,
+  optional,
   type Validator,
 } from '../util/validate.ts';
+import type { AbsenceEvidence } from './absence.ts';
 import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from './corosync-unreachable.ts';
 import type { ClusterEvent } from './event.ts';
 
-type FieldValidators = Readonly<Record<string, Validator>>;
-
-const optional =
-  (isValid: Validator): Validator =>
-  (value) =>
-    value === undefined || isValid(value);
-
-const hasFields = (value: unknown, fields: FieldValidators): boolean =>
-  Object.entries(fields).every(([key, isValid]) => isValid(Object(value)[key]));
+/** An event of one kind, without the fields that all events have. */
+type OwnFields<Kind, Event = ClusterEvent> = Event extends {
+  readonly kind: infer Kinds;
+}
+  ? Kind extends Kinds
+    ? Omit<Event, keyof ClusterEvent>
+    : never
+  : never;
 
 const isNode: Validator = (value) =>
   hasFields(value, { id: Number.isFinite, name: isString });
@@ -28,7 +31,7 @@ const isNodeList = isListOf(isNode);
 const isOneOf = (...values: readonly unknown[]): Validator =>
   optional((value) => values.includes(value));
 
-const EVIDENCE_FIELDS: FieldValidators = {
+const EVIDENCE_FIELDS: FieldValidators<AbsenceEvidence> = {
   ownRecord: isOneOf('isolated', 'paused', 'corosyncExited', 'missing'),
   equalPartition: optional(isNodeList),
   failedLinks: optional(isNumberList),
@@ -42,29 +45,43 @@ const EVIDENCE_FIELDS: FieldValidators = {
   failedStop: optional(isString),
   failedResource: optional(isString),
   requestedOn: optional(isString),
+  wasWatchdogDue: optional(isBoolean),
+  wasShutdownRequested: optional(isBoolean),
+  wasUnseen: optional(isBoolean),
+  wasClusterStopped: optional(isBoolean),
+  wasFencedAsMember: optional(isBoolean),
+  wasFencedLater: optional(isBoolean),
+  wasTerminateSet: optional(isBoolean),
+  wasRequestedByLibrary: optional(isBoolean),
+  hasFencerRestarted: optional(isBoolean),
 };
-const COMMON_FIELDS: FieldValidators = {
+const COMMON_FIELDS: FieldValidators<Omit<ClusterEvent, 'kind'>> = {
   time: isTimestampMs,
   id: optional(isString),
   clock: optional(isString),
   from: optional(
     (value) => isNode(value) && hasFields(value, { time: optional(isTimestampMs) }),
   ),
-  until: optional(isTimestampMs),
-  resource: optional(isString),
-  resources: optional(isStringList),
+  ring: optional(Number.isFinite),
+  isLate: optional(isBoolean),
   seen: optional((value) =>
     hasFields(value, { ring: isString, afterMs: isDurationMs }),
   ),
   evidence: optional((value) => hasFields(value, EVIDENCE_FIELDS)),
 };
-const RESOURCE_FIELDS: FieldValidators = {
+/** Code that handles any event reads these fields wherever they are present. */
+const SHARED_FIELDS: Readonly<Record<string, Validator>> = {
+  until: optional(isTimestampMs),
+  resource: optional(isString),
+  resources: optional(isStringList),
+};
+const RESOURCE_FIELDS = {
   resource: isString,
   node: isString,
   call: optional(Number.isFinite),
   service: optional(isString),
 };
-const FENCING_FIELDS: FieldValidators = {
+const FENCING_FIELDS = {
   by: isString,
   node: isString,
   requestedOn: optional(isString),
@@ -72,7 +89,11 @@ const FENCING_FIELDS: FieldValidators = {
   wasRequestedByLibrary: optional(isBoolean),
 };
 
-const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {
+const FIELDS_BY_KIND: {
+  readonly [Kind in ClusterEvent['kind']]: FieldValidators<
+    Omit<OwnFields<Kind>, 'until' | 'resources'>
+  >;
+} = {
   up: {},
   down: {
     problem: (value) =>
@@ -81,7 +102,11 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
       Object.hasOwn(COROSYNC_UNREACHABLE_DESCRIPTIONS, value),
   },
   quorum: { quorate: isBoolean },
-  membership: { joined: isNodeList, left: isNodeList },
+  membership: {
+    joined: isNodeList,
+    left: isNodeList,
+    goodbye: isOneOf('corosync', 'exporter'),
+  },
   loss: {
     node: isNode,
     died: optional(isBoolean),
@@ -89,7 +114,6 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
       (value) => value instanceof Object && isNumberList(Object.values(value)),
     ),
     noticed: optional(isTimestampMs),
-    why: optional(isString),
   },
   links: {
     node: isNode,
@@ -120,7 +144,13 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
   },
   fenced: FENCING_FIELDS,
   fencingFailed: FENCING_FIELDS,
-  note: { text: isString, importance: Number.isFinite, detail: optional(isString) },
+  note: {
+    node: optional(isString),
+    text: isString,
+    importance: Number.isFinite,
+    detail: optional(isString),
+    ends: optional(isString),
+  },
   alert: {
     check: isString,
     key: isString,
@@ -129,7 +159,7 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
     cause: optional(isString),
     durationMs: optional(isDurationMs),
   },
-  evicted: { resourceId: optional(isString) },
+  evicted: { resourceId: optional(isString), isGeneral: optional(isBoolean) },
 };
 
 /** Whether a value is the `kind` of an event that this version knows. */
@@ -145,6 +175,7 @@ export function isClusterEvent(value: unknown): value is ClusterEvent {
   return (
     isKnownEventKind(kind) &&
     hasFields(value, COMMON_FIELDS) &&
-    hasFields(value, FIELDS_BY_KIND[kind])
+    hasFields(value, SHARED_FIELDS) &&
+    hasFields<object>(value, FIELDS_BY_KIND[kind])
   );
 }

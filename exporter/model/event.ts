@@ -5,7 +5,7 @@ import type { ObservedChange, ResourceManagerEvent } from './service.ts';
 
 /**
  * One entry of the event history, shown in the log and on the status page. Events appear
- * unchanged in /api/v1/state, the history file and peer messages, so their keys and
+ * unchanged in the history file and peer messages, so their keys and
  * `kind` values must not be renamed.
  */
 export type ClusterEvent = (
@@ -22,7 +22,7 @@ export type ClusterEvent = (
   readonly clock?: string | undefined;
   /** The peer that observed the event, and the time of the event on that peer's clock. */
   readonly from?: (Node & { readonly time: number }) | undefined;
-  /** For a departure, the number of the first ring without the node. For API clients. */
+  /** For a departure, the number of the first ring without the node. */
   readonly ring?: number | undefined;
   /** For a fencing, when it was seen, in terms that need no clock. */
   readonly seen?: RingTime | undefined;
@@ -96,8 +96,6 @@ type CorosyncEvent =
       readonly pressure?: Readonly<Record<string, number>> | undefined;
       /** When the failure first became known to any exporter. */
       readonly noticed?: number | undefined;
-      /** For an isolated node, a sentence that explains the cause. */
-      readonly why?: string | undefined;
     }
   /** knet links to `node`, and to `others` at about the same time, went down or up. */
   | {
@@ -112,7 +110,7 @@ type CorosyncEvent =
   /** A scheduling delay: Corosync got no CPU time for this long. */
   | { readonly kind: 'pause'; readonly seconds: number };
 
-/** Events about the exporter's own findings. Releases before 0.7.0 skip these kinds. */
+/** Events about the exporter's own findings. */
 type ExporterEvent =
   /** The alert of a check with `isRecordedInHistory` fired. `time` is its first failure. */
   | {
@@ -135,6 +133,14 @@ type ExporterEvent =
       readonly isGeneral?: boolean | undefined;
     };
 
+/** Creates the note that events which are not about a resource are missing up to a time. */
+export const createGeneralEvictionNote = (time: number): ClusterEvent => ({
+  id: 'evicted',
+  time,
+  kind: 'evicted',
+  isGeneral: true,
+});
+
 /** An event that records a period in which an alert was active. */
 export type AlertPeriodEvent = Extract<ClusterEvent, { kind: 'alert' }>;
 
@@ -147,7 +153,7 @@ export type ShutdownAnnouncer = 'corosync' | 'exporter';
 
 /**
  * The optional field of a `membership` event that marks it as a clean shutdown. Its key is
- * fixed by the stored and transmitted format of earlier releases.
+ * fixed by the stored and transmitted format.
  */
 interface CleanShutdownEventField {
   readonly goodbye?: ShutdownAnnouncer;

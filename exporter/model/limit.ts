@@ -8,6 +8,4 @@ export interface ExceededInputLimit {
   readonly command: string;
   /** The lost data could contain a reason to refuse a reboot. */
   readonly blocksReboots?: boolean;
-  /** The loss is shown, but fires no alert. */
-  readonly isInformational?: boolean;
 }

@@ -1,4 +1,3 @@
-import type { ReceivedPeerHistory } from './history-sync.ts';
 import type { LinkQualityPeerReport } from './link-quality.ts';
 import type { Node } from './node.ts';
 import type { FailoverBlocker } from './service.ts';
@@ -9,41 +8,24 @@ export const PEER_REPORT_CPG_GROUP = 'corosync-exporter';
 /** The CPG group in which the exporters request and grant the reboot lock. */
 export const REBOOT_LOCK_CPG_GROUP = 'corosync-exporter-questions';
 
-/** What an exporter can do that earlier releases could not. Its report implies these. */
-export interface PeerCapabilities extends Pick<ReceivedPeerHistory, 'isPaced'> {
-  /** The exporter derives departures from membership records, as it does since version 0.6.0. */
-  readonly keepsMembershipRecords?: boolean | undefined;
-  /** The exporter replies to requests for the reboot lock, as it does since version 0.6.0. */
-  readonly answersLockRequests?: boolean | undefined;
-  /** The exporter replies to a dry run of `may-reboot`, as it does since version 0.7.0. */
-  readonly answersDryRun?: boolean | undefined;
-  /** The exporter checks for Ceph daemons before its node reboots, as it does since version 0.7.0. */
-  readonly checksCeph?: boolean | undefined;
-  /** The exporter proves its node's reboot, and sends its verdicts, as it does since version 0.8.0. */
-  readonly provesReboots?: boolean | undefined;
-}
-
-/** The capabilities of this release. */
-export const LOCAL_CAPABILITIES: Required<PeerCapabilities> = {
-  keepsMembershipRecords: true,
-  answersLockRequests: true,
-  answersDryRun: true,
-  checksCeph: true,
-  provesReboots: true,
-  isPaced: true,
-};
-
 /** What an exporter sends to the exporters on the other nodes about its own node. */
-export interface NodeReportSharedWithPeers
-  extends ReceivedPeerHistory,
-    PeerCapabilities {
+export interface NodeReportSharedWithPeers {
   readonly quorate: boolean;
+  /** The boot ID of the node. */
+  readonly boot?: string | undefined;
+  /** How often the node's wall clock has been stepped. */
+  readonly clockSteps?: number | undefined;
+  /**
+   * How many seconds the clocks of other nodes are at least ahead of this node's, by node ID.
+   * Undefined if none is.
+   */
+  readonly clockLeads?: Readonly<Record<number, number>> | undefined;
   /**
    * The numbers of the links that are down, by the ID of the node at the other end.
    * Undefined if that is unknown.
    */
   readonly downLinks?: Readonly<Record<number, readonly number[]>> | undefined;
-  /** The latency, loss and MTU of the node's links. Exporters send it since version 0.7.0. */
+  /** The latency, loss and MTU of the node's links. */
   readonly linkQuality?: LinkQualityPeerReport | undefined;
   /**
    * The IDs of the resources that run on the node and could not fail over if it failed now.

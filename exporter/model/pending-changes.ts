@@ -6,7 +6,7 @@ export const QDEVICE_CERTS_CHANGED_MARKER = 'certificates';
 
 /**
  * The entry in a node's `pendingChanges` list which means that a reload has changed
- * `quorum.device` since corosync-qdevice started. Older exporters treat it as a changed key.
+ * `quorum.device` since corosync-qdevice started.
  */
 export const QDEVICE_SETTINGS_CHANGED_MARKER = 'qdevice';
 
@@ -18,8 +18,7 @@ export const DRBD_MODULE_MISSING_MARKER = 'drbd';
 
 /**
  * The entry in a node's `pendingChanges` list which means that Corosync would reject the
- * syntax of corosync.conf or, if the list also has keys, their combination. Exporter release
- * 0.6.0 treats the entry as a changed key, so it also refuses to approve that node's reboot.
+ * syntax of corosync.conf or, if the list also has keys, their combination.
  */
 export const CONFIG_SYNTAX_ERROR_MARKER = 'syntax';
 

@@ -87,7 +87,7 @@ export interface RebootAnnouncement {
   readonly unmanagedGuests?: number | undefined;
   /**
    * The risks that the reboot check did not cover, such as "whether the node will boot
-   * again". Exporters before 0.7.0 omit this field.
+   * again".
    */
   readonly notChecked?: readonly string[] | undefined;
 }
@@ -152,7 +152,7 @@ export type RebootCommandInput = Pick<
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
 export interface RebootAnswer extends RebootAnnouncement {
   readonly yes: boolean;
-  /** An approval is `unknown` with `--accept-unknown`. Exporters before 0.8.0 omit this field. */
+  /** An approval is `unknown` with `--accept-unknown`. */
   readonly verdict?: RebootVerdict['kind'] | undefined;
   /** In a refusal: the stable name of the reason. */
   readonly code?: string | undefined;

@@ -11,8 +11,8 @@ import type { ConfiguredNode } from '../corosync/config.ts';
 import { parseNodelist } from '../corosync/nodelist.ts';
 import type { OfflineNode, OfflineNodeReader } from '../corosync/offline-node.ts';
 import { COROSYNC_CONF_PATH } from '../corosync/problems/commands.ts';
-import { bootId } from '../history/clock.ts';
-import type { MembershipRecord } from '../history/membership-record.ts';
+import { bootId } from '../history/clocks/clock.ts';
+import type { MembershipRecord } from '../model/membership-record.ts';
 import { TIMED_OUT, withDeadline } from '../util/deadline.ts';
 
 /** A disk can hang, and calls to a frozen Corosync can occupy every thread of the pool. */

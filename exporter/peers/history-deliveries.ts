@@ -5,8 +5,12 @@ import {
   isNodeDeparture,
 } from '../model/event.ts';
 import { getFencingEvidence } from '../model/fencing-reason.ts';
-import type { WireMembershipRecord, WirePeerHistory } from '../model/history-sync.ts';
+import {
+  getMembershipRecordKey,
+  type MembershipRecord,
+} from '../model/membership-record.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
+import type { SharedHistory } from '../model/shared-history.ts';
 import { memoizeByObjectIdentity } from '../util/memoize.ts';
 
 /**
@@ -16,7 +20,7 @@ import { memoizeByObjectIdentity } from '../util/memoize.ts';
 const DOUBTFUL_PERIOD_MS = 120_000;
 
 /** The unit in which the history is sent: a membership record or an event. */
-export type HistoryItem = WireMembershipRecord | ClusterEvent;
+export type HistoryItem = MembershipRecord | ClusterEvent;
 
 /** The reports of the other exporters in the group, by node ID. */
 type Peers = ReadonlyMap<number, NodeReportSharedWithPeers>;
@@ -36,7 +40,7 @@ export class HistoryDeliveries {
   readonly #recipients = new Map<number, Recipient>();
 
   /** Notes that the exporters in the group have received the items of a message. */
-  record(history: WirePeerHistory, peers: Peers): void {
+  record(history: SharedHistory, peers: Peers): void {
     const keys = listItems(history).map(getItemKey);
     const now = performance.now();
     for (const { deliveredAt } of this.#getRecipients(peers))
@@ -51,7 +55,7 @@ export class HistoryDeliveries {
   }
 
   /** Returns the items that at least one peer lacks, the most important first. */
-  listUndelivered(history: WirePeerHistory, peers: Peers): readonly HistoryItem[] {
+  listUndelivered(history: SharedHistory, peers: Peers): readonly HistoryItem[] {
     const recipients = this.#getRecipients(peers);
     return listItems(history).filter((item) =>
       recipients.some(({ deliveredAt }) => !deliveredAt.has(getItemKey(item))),
@@ -59,7 +63,7 @@ export class HistoryDeliveries {
   }
 
   /** Forgets the deliveries of all items that are no longer shared. */
-  retain(history: WirePeerHistory): void {
+  retain(history: SharedHistory): void {
     const keys = new Set(listItems(history).map(getItemKey));
     // An item that has just arrived may not be in the history yet.
     for (const { deliveredAt } of this.#recipients.values())
@@ -80,29 +84,27 @@ export class HistoryDeliveries {
   }
 }
 
-const isRecord = (item: HistoryItem): item is WireMembershipRecord => !('kind' in item);
+const isRecord = (item: HistoryItem): item is MembershipRecord => !('kind' in item);
 
 /** Lists the records and then the events, each newest first. */
-const listItems = ({
-  stays = [],
-  news = [],
-}: WirePeerHistory): readonly HistoryItem[] => [...stays, ...[...news].reverse()];
+const listItems = ({ records, events }: SharedHistory): readonly HistoryItem[] => [
+  ...records,
+  ...[...events].reverse(),
+];
 
-/** Sorts items into the keys of a message, in which events are oldest first. */
-export function toWireHistory(items: readonly HistoryItem[]): WirePeerHistory {
-  const news = items.filter((item): item is ClusterEvent => !isRecord(item)).reverse();
-  return { stays: items.filter(isRecord), news: news.length > 0 ? news : undefined };
-}
+/** Sorts items into records and events. The events become oldest first. */
+export const toSharedHistory = (items: readonly HistoryItem[]): SharedHistory => ({
+  records: items.filter(isRecord),
+  events: items.filter((item): item is ClusterEvent => !isRecord(item)).reverse(),
+});
 
 /**
  * Identifies one version of an item. A record grows, an alert ends, a departure is explained,
  * and a fencing is seen in different rings, or with a reason that only one node knows.
  */
 const getItemKey = memoizeByObjectIdentity((item: HistoryItem): string => {
-  if (isRecord(item)) {
-    const { ring, former, by, boot, lasted, corrected } = item;
-    return `${ring}/${former} ${by} ${boot} ${lasted} ${corrected}`;
-  }
+  if (isRecord(item))
+    return `${getMembershipRecordKey(item)} ${item.durationMs} ${item.clockCorrections}`;
   if (isNodeDeparture(item)) return `${getEventId(item)} ${getDepartureKind(item)}`;
   if (item.kind === 'alert')
     return `${getEventId(item)} ${item.durationMs} ${item.summary}`;

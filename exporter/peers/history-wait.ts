@@ -1,5 +1,3 @@
-import type { NodeReportSharedWithPeers } from '../model/peers.ts';
-
 /** On a troubled network, the history can take much longer. No alert waits for that. */
 const MAX_WAIT_MS = 120_000;
 
@@ -22,16 +20,13 @@ export class PeerHistoryWait {
     this.#joinedAt.delete(nodeId);
   }
 
-  /** Returns the value of `peerHistoryWaitSeconds`. Older exporters send their history at once. */
-  getSeconds(
-    peers: ReadonlyMap<number, NodeReportSharedWithPeers>,
-  ): number | undefined {
+  /** Returns the value of `peerHistoryWaitSeconds`, for the peers that have sent a report. */
+  getSeconds(peerIds: readonly number[]): number | undefined {
     const now = performance.now();
-    const pacedIds = [...peers].filter(([, { isPaced }]) => isPaced).map(([id]) => id);
-    if (pacedIds.length === 0) return undefined;
+    if (peerIds.length === 0) return undefined;
     if (!this.#hasReceivedHistory && now - this.#startedAt < MAX_WAIT_MS)
       return Number.POSITIVE_INFINITY;
-    const waitsMs = pacedIds
+    const waitsMs = peerIds
       .map((id) => now - (this.#joinedAt.get(id) ?? Number.NEGATIVE_INFINITY))
       .filter((waitMs) => waitMs < MAX_WAIT_MS);
     return waitsMs.length > 0 ? Math.max(...waitsMs) / 1000 : undefined;

@@ -2,7 +2,7 @@ import type { CpgEvent } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync/client.ts';
 import { DatagramReassembler, splitIntoDatagrams } from '../formats/datagrams.ts';
 import { decodeLockGroupMessage } from '../formats/lock-messages.ts';
-import { SendBudget } from './send-budget.ts';
+import { TokenBucket } from '../util/token-bucket.ts';
 import type { PeerTrafficCounter } from './traffic-counter.ts';
 
 const MESSAGES_PER_MINUTE = 60;
@@ -15,22 +15,17 @@ const RESERVED_MESSAGES = 30;
  */
 export class LockChannel {
   readonly #traffic: PeerTrafficCounter;
-  readonly #budget = new SendBudget(MESSAGES_PER_MINUTE, () => MESSAGES_PER_MINUTE);
+  readonly #budget = new TokenBucket(MESSAGES_PER_MINUTE, () => MESSAGES_PER_MINUTE);
   readonly #reassembler = new DatagramReassembler();
 
   constructor(traffic: PeerTrafficCounter) {
     this.#traffic = traffic;
   }
 
-  /**
-   * Multicasts a message. Resolves to false if Corosync or the budget does not allow it now.
-   * `maySplit` says that every exporter in the group can join pieces.
-   */
-  async send(cpg: CpgConnection, text: string, maySplit: boolean): Promise<boolean> {
+  /** Multicasts a message. Resolves to false if Corosync or the budget does not allow it now. */
+  async send(cpg: CpgConnection, text: string): Promise<boolean> {
     const kind = decodeLockGroupMessage(text)?.kind;
-    // Older exporters ignore a verdict, so they need not join its pieces.
-    const datagrams =
-      maySplit || kind === 'verdict' ? splitIntoDatagrams(text) : [text];
+    const datagrams = splitIntoDatagrams(text);
     const reserved = kind === 'request' || kind === 'dryRun' ? RESERVED_MESSAGES : 0;
     if (this.#budget.available < datagrams.length + reserved) {
       this.#traffic.countDeferral('lock');

@@ -1,50 +1,45 @@
 import type { CpgEvent } from '../../src/index.ts';
-import { decodeCompressedReportMessage } from '../compat/compressed-report.ts';
-import { DatagramReassembler, MAX_COMPRESSED_KIB } from '../formats/datagrams.ts';
-import { getEventId } from '../formats/event-id.ts';
+import { DatagramReassembler, MAX_DATAGRAM_BYTES } from '../formats/datagrams.ts';
 import {
-  computeDetailsId,
-  decodeHistoryMessage,
-  decodePeerReport,
-  decodePredictionMessage,
-  findDetailsId,
-  MAX_PEER_REPORT_BYTES,
-  splitSendTimeFromReport,
+  computePredictionId,
+  decodePeerGroupMessage,
+  type ReportedPrediction,
+  splitSendTime,
 } from '../formats/peer-messages.ts';
-import type { ReceivedPeerHistory } from '../model/history-sync.ts';
 import type {
   ExporterCpgGroupStats,
   NodeReportSharedWithPeers,
 } from '../model/peers.ts';
+import type {
+  PeerClockReading,
+  PeerHistoryUpdate,
+  ReceivedPeerHistory,
+  ReportedClocks,
+} from '../model/shared-history.ts';
 import type { HistoryDeliveries } from './history-deliveries.ts';
 
 /** A report expires if its sender, which repeats it every five minutes, has hung this long. */
 const REPORT_TTL_MS = 360_000;
-/** The same for an exporter before version 0.8.0, which repeats its report on every read. */
-const UNPACED_REPORT_TTL_MS = 45_000;
-/** How many of a peer's events its report lists. */
-export const MAX_EVENTS_IN_REPORT = 40;
 
 type PeerReports = ReadonlyMap<number, NodeReportSharedWithPeers>;
 
+/** When a message was sent and received. */
+interface MessageTimes extends Pick<PeerClockReading, 'sentAt'> {
+  readonly receivedAtMonotonicMs: number;
+}
+
 interface CachedReport {
   readonly report: NodeReportSharedWithPeers;
+  readonly predictionId: string | undefined;
   /** The JSON from which the report was decoded, without the send time. */
   readonly content: string;
-  /** When the report was received, on the monotonic clock. */
-  readonly receivedAt: number;
+  readonly times: MessageTimes;
 }
 
-/** What a peer has sent apart from its report. It counts while the report names its ID. */
-interface ReportDetails {
+/** A prediction that a peer has sent apart from its report. It counts while the report names its ID. */
+interface CachedPrediction {
   readonly id: string;
-  readonly values: Partial<NodeReportSharedWithPeers>;
-}
-
-/** The events and membership records in one message, with the ID of the sending node. */
-export interface HistoryMessage {
-  readonly nodeId: number;
-  readonly history: ReceivedPeerHistory;
+  readonly prediction: ReportedPrediction;
 }
 
 /**
@@ -55,10 +50,8 @@ export class PeerMessageReceiver {
   readonly #deliveries: HistoryDeliveries;
   readonly #reassembler = new DatagramReassembler();
   readonly #reports = new Map<number, CachedReport>();
-  readonly #details = new Map<number, ReportDetails>();
-  /** The latest events in the history messages of each peer, oldest first. */
-  readonly #events = new Map<number, ReceivedPeerHistory['news']>();
-  #historyMessages: HistoryMessage[] = [];
+  readonly #predictions = new Map<number, CachedPrediction>();
+  readonly #historyMessages: [number, ReceivedPeerHistory][] = [];
   readonly #confchgByReason: Record<number, number> = {};
   #messageCount = 0;
   /** The last result of `getReports()`, until the next event in the group. */
@@ -81,20 +74,23 @@ export class PeerMessageReceiver {
 
   #assembleReports(time: number): PeerReports {
     const reports = new Map<number, NodeReportSharedWithPeers>();
-    for (const [nodeId, { report, content, receivedAt }] of this.#reports) {
-      if (time - receivedAt >= (report.isPaced ? REPORT_TTL_MS : UNPACED_REPORT_TTL_MS))
-        continue;
-      const details = this.#details.get(nodeId);
-      const isCurrent = details !== undefined && details.id === findDetailsId(content);
-      const news = report.isPaced && { news: this.#events.get(nodeId) };
-      reports.set(nodeId, Object.assign({}, report, isCurrent && details.values, news));
+    for (const [nodeId, { report, predictionId, times }] of this.#reports) {
+      if (time - times.receivedAtMonotonicMs >= REPORT_TTL_MS) continue;
+      const separate = this.#predictions.get(nodeId);
+      const isCurrent = separate !== undefined && separate.id === predictionId;
+      reports.set(nodeId, isCurrent ? { ...report, ...separate.prediction } : report);
     }
     return reports;
   }
 
-  /** Returns the history that has arrived since the last call, in order. */
-  takeHistoryMessages(): readonly HistoryMessage[] {
-    return this.#historyMessages.splice(0);
+  /** Returns the history that has arrived since the last call, and the clocks in `getReports(time)`. */
+  takeHistoryUpdate(time: number): PeerHistoryUpdate {
+    const clocks = new Map<number, ReportedClocks>();
+    for (const [nodeId, { boot, clockSteps, clockLeads }] of this.getReports(time)) {
+      const times = this.#reports.get(nodeId)?.times;
+      clocks.set(nodeId, { bootId: boot, clockSteps, clockLeads, ...times });
+    }
+    return { clocks, messages: this.#historyMessages.splice(0) };
   }
 
   /** Forgets all reports. Call it after joining the group on a new connection. */
@@ -109,13 +105,11 @@ export class PeerMessageReceiver {
     this.#current = undefined;
     if (event.kind === 'deliver') {
       this.#messageCount += 1;
-      if (event.message.byteLength > MAX_COMPRESSED_KIB * 1024) return;
+      if (event.message.byteLength > MAX_DATAGRAM_BYTES) return;
       const text = Buffer.from(event.message).toString();
-      const completeReport = decodeCompressedReportMessage(text);
-      if (completeReport !== undefined)
-        this.#receiveCompleteReport(event.nodeid, completeReport);
-      else if (event.message.byteLength <= MAX_PEER_REPORT_BYTES)
-        this.#receive(event.nodeid, text, event.nodeid === localId);
+      const json = this.#reassembler.add(event.nodeid, text);
+      if (json !== undefined)
+        this.#receive(event.nodeid, json, event.nodeid === localId);
     } else if (event.kind === 'confchg') {
       for (const { reason } of [...event.joined, ...event.left])
         this.#confchgByReason[reason] = (this.#confchgByReason[reason] ?? 0) + 1;
@@ -127,64 +121,43 @@ export class PeerMessageReceiver {
 
   #forget(nodeId: number): void {
     this.#reports.delete(nodeId);
-    this.#details.delete(nodeId);
-    this.#events.delete(nodeId);
+    this.#predictions.delete(nodeId);
     this.#deliveries.handleLeave(nodeId);
   }
 
-  #receive(nodeId: number, text: string, isLocal: boolean): void {
-    const json = this.#reassembler.add(nodeId, text);
-    if (json === undefined) return;
-    const { content, sentAtMs } = splitSendTimeFromReport(json);
-    const receivedAt = performance.now();
-    const times =
-      sentAtMs === undefined
-        ? {}
-        : { clock: sentAtMs, receivedAtMonotonicMs: receivedAt };
+  #receive(nodeId: number, json: string, isLocal: boolean): void {
+    const { content, sentAtMs: sentAt } = splitSendTime(json);
+    const times = { sentAt, receivedAtMonotonicMs: performance.now() };
     const cached = this.#reports.get(nodeId);
     if (content === cached?.content) {
-      const report = { ...cached.report, ...times };
-      this.#reports.set(nodeId, { report, content, receivedAt });
+      this.#reports.set(nodeId, { ...cached, times });
       return;
     }
-    const prediction = decodePredictionMessage(content);
-    const historyOnly = decodeHistoryMessage(content);
-    const report = prediction || historyOnly ? undefined : decodePeerReport(content);
-    if (prediction && !isLocal)
-      this.#details.set(nodeId, { id: computeDetailsId(content), values: prediction });
-    if (report && !isLocal)
-      this.#reports.set(nodeId, {
-        report: { ...report, ...times },
-        content,
-        receivedAt,
-      });
-    const history = historyOnly ?? report;
-    const isEmpty = !history?.news?.length && !history?.stays?.length;
-    if (history === undefined || isEmpty) return;
-    // Older exporters read history only as a part of a report.
-    const recipients = [...this.#assembleReports(receivedAt)].filter(
-      ([, { isPaced }]) => isPaced || report !== undefined,
-    );
-    this.#deliveries.record(history, new Map(recipients));
-    if (!isLocal) this.#queueHistory(nodeId, { ...history, ...times });
-  }
-
-  #receiveCompleteReport(nodeId: number, json: string): void {
-    const report = decodePeerReport(json);
-    if (report === undefined) return;
-    const { clock, ...values } = report;
-    this.#details.set(nodeId, { id: computeDetailsId(json), values });
-    this.#queueHistory(nodeId, values);
-  }
-
-  #queueHistory(nodeId: number, history: ReceivedPeerHistory): void {
-    this.#historyMessages.push({ nodeId, history });
-    if (history.news === undefined) return;
-    const events = [...(this.#events.get(nodeId) ?? []), ...history.news];
-    const unique = [
-      ...new Map(events.map((each) => [getEventId(each), each])).values(),
-    ];
-    unique.sort((a, b) => a.time - b.time);
-    this.#events.set(nodeId, unique.slice(-MAX_EVENTS_IN_REPORT));
+    const message = decodePeerGroupMessage(content);
+    // This exporter's own message shows what the peers have received.
+    if (message?.kind === 'history')
+      this.#deliveries.record(
+        message.history,
+        this.#assembleReports(performance.now()),
+      );
+    if (isLocal) return;
+    switch (message?.kind) {
+      case 'report': {
+        const { report, predictionId } = message;
+        this.#reports.set(nodeId, { report, predictionId, content, times });
+        break;
+      }
+      case 'prediction': {
+        const id = computePredictionId(content);
+        this.#predictions.set(nodeId, { id, prediction: message.prediction });
+        break;
+      }
+      case 'history': {
+        const { events, records } = message.history;
+        if (events.length + records.length > 0)
+          this.#historyMessages.push([nodeId, { ...message.history, ...times }]);
+        break;
+      }
+    }
   }
 }

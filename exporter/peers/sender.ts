@@ -1,30 +1,25 @@
 import type { CpgEvent } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync/client.ts';
-import { MAX_DATAGRAM_BYTES } from '../formats/datagrams.ts';
-import { encodePeerReport, encodePredictionMessage } from '../formats/peer-messages.ts';
-import type { WirePeerHistory } from '../model/history-sync.ts';
+import { encodePeerGroupMessage } from '../formats/peer-messages.ts';
 import type { NodeReportSharedWithPeers, PeerMessageKind } from '../model/peers.ts';
+import { NO_SHARED_HISTORY, type SharedHistory } from '../model/shared-history.ts';
 import { memoizeLast } from '../util/memoize.ts';
+import { TokenBucket } from '../util/token-bucket.ts';
 import type { CalmDetector } from './calm-detector.ts';
 import type { HistoryDeliveries, HistoryItem } from './history-deliveries.ts';
 import {
   buildHistoryDatagrams,
   buildReportDatagrams,
-  buildUnpacedReport,
-  fitsIntoUnpacedReport,
   omitPrediction,
   type SeparatePrediction,
   separatePrediction,
   summarizeLinkQuality,
 } from './outgoing-messages.ts';
-import { SendBudget } from './send-budget.ts';
 import type { PeerTrafficCounter } from './traffic-counter.ts';
 
 const BUDGET_CAPACITY = 8;
 const CALM_MESSAGES_PER_MINUTE = 30;
 const TROUBLED_MESSAGES_PER_MINUTE = 1;
-/** The budget on a troubled network must also allow the repetitions for older exporters. */
-const TROUBLED_UNPACED_MESSAGES_PER_MINUTE = 4;
 /** The reserve is refilled only on a calm network. */
 const RESERVE_MESSAGES_PER_MINUTE = 1;
 /** An unchanged report is repeated, so that the peers notice an exporter that hangs. */
@@ -34,11 +29,6 @@ const REPEAT_INTERVAL_MS = 300_000;
  * repetition follows a peer's message this much earlier, and all nodes repeat together.
  */
 const EARLY_REPEAT_MS = 30_000;
-/**
- * Exporters before 0.8.0 drop a report after 45 s, and look only at the latest one on each of
- * their reads. Reads are up to 16 s apart, so this interval satisfies both limits.
- */
-const UNPACED_INTERVAL_MS = 20_000;
 /** Link measurements change most when packets are lost, so they cause few messages. */
 const LINK_QUALITY_INTERVAL_MS = 60_000;
 /** On a network that does not calm down, one datagram of bulk data is sent in this time. */
@@ -82,12 +72,12 @@ export interface PeerMessageSenderOptions {
  */
 export class PeerMessageSender {
   readonly #options: PeerMessageSenderOptions;
-  readonly #budget: SendBudget;
+  readonly #budget: TokenBucket;
   /** Pays for the first report after a join when the budget is used up. */
-  readonly #reserve: SendBudget;
+  readonly #reserve: TokenBucket;
   readonly #separatePrediction = memoizeLast(separatePrediction);
   #report: NodeReportSharedWithPeers | undefined;
-  #history: WirePeerHistory = {};
+  #history: SharedHistory = NO_SHARED_HISTORY;
   #prediction: SeparatePrediction | undefined;
   #deliveredReport: DeliveredReport | undefined;
   #deliveredPredictionId: string | undefined;
@@ -96,18 +86,13 @@ export class PeerMessageSender {
   #inFlight: { readonly message: OutgoingMessage; readonly sentAt: number } | undefined;
   /** When the network was last calm or bulk data was last sent, on the monotonic clock. */
   #trickleSince = performance.now();
-  /** Until then, older exporters must not get a report that replaces the last one. */
-  #holdReportUntil = 0;
 
   constructor(options: PeerMessageSenderOptions) {
     this.#options = options;
-    this.#budget = new SendBudget(BUDGET_CAPACITY, () => {
-      if (options.calm.isCalm) return CALM_MESSAGES_PER_MINUTE;
-      return this.#hasOlderPeer
-        ? TROUBLED_UNPACED_MESSAGES_PER_MINUTE
-        : TROUBLED_MESSAGES_PER_MINUTE;
-    });
-    this.#reserve = new SendBudget(BUDGET_CAPACITY, () =>
+    this.#budget = new TokenBucket(BUDGET_CAPACITY, () =>
+      options.calm.isCalm ? CALM_MESSAGES_PER_MINUTE : TROUBLED_MESSAGES_PER_MINUTE,
+    );
+    this.#reserve = new TokenBucket(BUDGET_CAPACITY, () =>
       options.calm.isCalm ? RESERVE_MESSAGES_PER_MINUTE : 0,
     );
   }
@@ -118,8 +103,10 @@ export class PeerMessageSender {
   }
 
   /** Sets what the peers should know. `sendNext()` sends what they lack. */
-  update(report: NodeReportSharedWithPeers, history: WirePeerHistory): void {
-    const prediction = this.#separatePrediction(encodePredictionMessage(report));
+  update(report: NodeReportSharedWithPeers, history: SharedHistory): void {
+    const prediction = this.#separatePrediction(
+      encodePeerGroupMessage({ kind: 'prediction', prediction: report }),
+    );
     if (prediction !== this.#prediction) this.#unfinished.delete('prediction');
     if (history !== this.#history) this.#options.deliveries.retain(history);
     this.#report = report;
@@ -182,10 +169,6 @@ export class PeerMessageSender {
     }
   }
 
-  get #hasOlderPeer(): boolean {
-    return [...this.#options.getPeers().values()].some(({ isPaced }) => !isPaced);
-  }
-
   #handleJoin(): void {
     this.#deliveredReport = undefined;
     this.#deliveredPredictionId = undefined;
@@ -208,14 +191,10 @@ export class PeerMessageSender {
     if (report === undefined) return undefined;
     const { calm, deliveries, traffic, getPeers } = this.#options;
     const peers = getPeers();
-    const hasOlderPeer = this.#hasOlderPeer;
-    const items = deliveries
-      .listUndelivered(this.#history, peers)
-      .filter((item) => !hasOlderPeer || fitsIntoUnpacedReport(item));
-    const isHeld = hasOlderPeer && performance.now() < this.#holdReportUntil;
+    const items = deliveries.listUndelivered(this.#history, peers);
     const due: PeerMessageKind[] = [];
-    if (!isHeld && this.#isReportDue(report, hasOlderPeer)) due.push('report');
-    if (!isHeld && items.length > 0) due.push('history');
+    if (this.#isReportDue(report)) due.push('report');
+    if (items.length > 0) due.push('history');
     if (this.#isPredictionDue(peers)) due.push('prediction');
     // The trickle goes before the report, which can use up the budget of a troubled network.
     // But without the first report, the peers know none of this node's problems.
@@ -231,10 +210,6 @@ export class PeerMessageSender {
       for (const each of due) traffic.countDeferral(each);
       return undefined;
     }
-    if (hasOlderPeer && kind !== 'prediction') {
-      const mayAddHistory = calm.isCalm || isTrickleDue;
-      return this.#begin(this.#buildUnpacedReport(report, mayAddHistory ? items : []));
-    }
     return this.#unfinished.get(kind) ?? this.#begin(this.#build(kind, report, items));
   }
 
@@ -245,7 +220,7 @@ export class PeerMessageSender {
     return message;
   }
 
-  #isReportDue(report: NodeReportSharedWithPeers, hasOlderPeer: boolean): boolean {
+  #isReportDue(report: NodeReportSharedWithPeers): boolean {
     const delivered = this.#deliveredReport;
     if (delivered === undefined || this.#unfinished.has('report')) return true;
     const { essentials, linkQuality, sentAt } = this.#describe(report);
@@ -254,7 +229,7 @@ export class PeerMessageSender {
       delivered.repeatsEarly ||
       essentials !== delivered.essentials ||
       (linkQuality !== delivered.linkQuality && ageMs >= LINK_QUALITY_INTERVAL_MS) ||
-      ageMs >= (hasOlderPeer ? UNPACED_INTERVAL_MS : REPEAT_INTERVAL_MS)
+      ageMs >= REPEAT_INTERVAL_MS
     );
   }
 
@@ -264,14 +239,18 @@ export class PeerMessageSender {
       prediction !== undefined &&
       prediction.datagrams.length > 0 &&
       prediction.id !== this.#deliveredPredictionId &&
-      [...peers.values()].some(({ isPaced }) => isPaced)
+      peers.size > 0
     );
   }
 
   #describe(report: NodeReportSharedWithPeers): DeliveredReport {
     const small = { ...this.#omitLargePrediction(report), linkQuality: undefined };
     return {
-      essentials: encodePeerReport(small, this.#prediction?.id),
+      essentials: encodePeerGroupMessage({
+        kind: 'report',
+        report: small,
+        predictionId: this.#prediction?.id,
+      }),
       linkQuality: summarizeLinkQuality(report.linkQuality),
       sentAt: performance.now(),
     };
@@ -309,29 +288,6 @@ export class PeerMessageSender {
       datagrams: [...buildReportDatagrams(this.#omitLargePrediction(report), id)],
       onDelivered: () => {
         this.#deliveredReport = description;
-      },
-    };
-  }
-
-  /** Older exporters know only one kind of message, so it carries the bulk data too. */
-  #buildUnpacedReport(
-    report: NodeReportSharedWithPeers,
-    items: readonly HistoryItem[],
-  ): OutgoingMessage {
-    const { isCalm } = this.#options.calm;
-    const sent = isCalm ? report : this.#omitLargePrediction(report);
-    const text = buildUnpacedReport(sent, this.#prediction?.id, items, isCalm);
-    const description = this.#describe(report);
-    const isLarge = Buffer.byteLength(text) > MAX_DATAGRAM_BYTES;
-    return {
-      kind: items.length > 0 ? 'history' : 'report',
-      isBulk: items.length > 0,
-      datagrams: [text],
-      onDelivered: () => {
-        this.#deliveredReport = description;
-        this.#unfinished.delete('report');
-        if (items.length > 0 || isLarge)
-          this.#holdReportUntil = description.sentAt + UNPACED_INTERVAL_MS;
       },
     };
   }

@@ -28,8 +28,6 @@ export interface RebootApproverOptions
   readonly resolveNode: (id: number) => Node;
 }
 
-type OwnOrPeerRequest = RebootRequest & Pick<RebootCircumstances, 'isForPeer'>;
-
 /** Answers `may-reboot`, from the local node's view and from those of the other exporters. */
 export class RebootApprover {
   readonly #options: RebootApproverOptions;
@@ -100,7 +98,7 @@ export class RebootApprover {
    * on the node to reboot announces its effects.
    */
   async judge(nodeId: number): Promise<RebootVerdict> {
-    const { verdict, isLocal } = await this.#judgeAfresh(nodeId, { isForPeer: true });
+    const { verdict, isLocal } = await this.#judgeAfresh(nodeId, {});
     return isLocal ? verdict : omitAnnouncement(verdict);
   }
 
@@ -123,7 +121,7 @@ export class RebootApprover {
   /** Refreshes the collectors, and judges a new snapshot. */
   async #judgeAfresh(
     nodeId: number,
-    request: OwnOrPeerRequest,
+    request: RebootRequest,
   ): Promise<{ verdict: RebootVerdict; isLocal: boolean }> {
     const { readers, read, resolveNode } = this.#options;
     const results = await Promise.all(
@@ -140,7 +138,7 @@ export class RebootApprover {
 
   #judgeSnapshot(
     state: ClusterState,
-    request: OwnOrPeerRequest,
+    request: RebootRequest,
     refreshFailures: readonly string[] = [],
   ): RebootVerdict {
     const { joinsGroups, listCephDaemons } = this.#options;

@@ -9,7 +9,7 @@ import {
   incompleteReadBlocker,
   SHOW_EXPORTER_LOG,
 } from './missing-data.ts';
-import { participationBlocker, unprovenPeerBlocker } from './participation.ts';
+import { participationBlocker } from './participation.ts';
 import type { ExporterRebootBlocker, ExporterRebootQuestion } from './question.ts';
 import { changedFilesBlocker, corosyncTestBlocker } from './rejoin.ts';
 import { unknownChecksBlocker } from './unknown-checks.ts';
@@ -42,7 +42,6 @@ export const rebootBlockers: readonly ExporterRebootBlocker[] = [
   corosyncTestBlocker,
   changedFilesBlocker,
   participationBlocker,
-  unprovenPeerBlocker,
   failedRefreshBlocker,
   cephBlocker,
   unknownChecksBlocker,

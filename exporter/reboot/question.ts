@@ -13,8 +13,6 @@ export interface RebootCircumstances extends Omit<RebootRequest, 'node'> {
    */
   readonly joinsGroups: boolean;
   readonly listCephDaemons: () => readonly CephDaemon[];
-  /** The request comes from another exporter, through the lock. */
-  readonly isForPeer?: boolean;
   /** Why collectors could not bring their data up to date, in full sentences. */
   readonly refreshFailures?: readonly string[];
 }

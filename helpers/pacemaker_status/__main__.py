@@ -14,7 +14,6 @@ from time import monotonic
 
 from .crm_mon import CrmMonStream
 from .failure_log import log_failure
-from .legacy import remove_legacy_files
 from .limits import MAX_PROCESS_MIB, limit_memory
 from .liveness import PacemakerDaemons, SbdWatchers
 from .prediction import Predictor
@@ -143,7 +142,6 @@ def main(output_directory: str = '/run/corosync-exporter') -> None:
         publish_file(name, b'')
     # An earlier run may have left errors of another configuration.
     publish_file('verification.xml', b'')
-    remove_legacy_files()
     MainLoop().run()
 
 

@@ -57,9 +57,7 @@ function renderPrometheusAlerts(): string {
   });
   const introduction =
     'These alerts compare several exporters, so they exist only in Prometheus. They cannot be changed in exporter.yml.';
-  const withdrawn =
-    '### Withdrawn alerts\n\n<a id="corosyncalertunconfirmed"></a>The rules of 0.9.0 also report an *unconfirmed* alert, whose exporter has stopped responding. For that one, continue with [CorosyncExporterDown](#corosyncexporterdown), and [replace the rules](install.md#upgrade).';
-  return ['## Cluster-wide alerts', introduction, ...entries, withdrawn].join('\n\n');
+  return ['## Cluster-wide alerts', introduction, ...entries].join('\n\n');
 }
 
 function renderComponent(component: ComponentHealthChecks): string {

@@ -1,9 +1,15 @@
 import type { ComponentHealthChecks } from '../../exporter/health/catalog.ts';
 import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
+import { formatSubject } from '../../exporter/model/subject.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
-import { MAX_SCRAPE_AGE, type Rule, selectHeld } from './rule.ts';
+import {
+  MAX_SCRAPE_AGE,
+  NON_IDENTIFYING_LABELS,
+  type Rule,
+  selectHeld,
+} from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
 export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
@@ -32,8 +38,8 @@ export const listSubjectLabels = (variants: CheckVariants): readonly string[] =>
 const SHARED_FAULT_LABELS: Readonly<Record<string, string>> = {
   // The two ends of a link swap `node` and `peer`.
   CorosyncLinkDown: 'about',
-  CorosyncNetworkTrouble: 'about, node',
-  ProxmoxHaDown: 'about, problem',
+  CorosyncNetworkTrouble: 'link, node, peer',
+  ProxmoxHaDown: 'variant, node',
   ProxmoxMaintenance: 'node',
 };
 
@@ -41,10 +47,14 @@ const SHARED_FAULT_LABELS: Readonly<Record<string, string>> = {
  * Keeps the series of one exporter, if several report the same fault. The exporter that has the alert
  * keeps it, also when a peer reports the fault during its restart.
  */
-function selectOneReporter(checkId: string, series: string): string {
+function selectOneReporter(
+  checkId: string,
+  identity: readonly string[],
+  series: string,
+): string {
   const labels = SHARED_FAULT_LABELS[checkId];
   if (!labels) return series;
-  const alerting = `${series} and on (cluster, instance, ${labels}) ALERTS{alertname="${checkId}"}`;
+  const alerting = `${series} and on (${identity.join(', ')}) ALERTS{alertname="${checkId}"}`;
   return `topk by (cluster, ${labels}) (1, 2 * (${alerting})\nor ${series})`;
 }
 
@@ -65,13 +75,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
   const series =
     selectHeld(selector) + (followsOutage ? `\nor ${MISSING_AFTER_OUTAGE}` : '');
   const subject = listSubjectLabels(variants);
-  const kept = [
-    'cluster',
-    ...(check.variant ? ['variant'] : []),
-    ...subject,
-    'about',
-    'problem',
-  ];
+  const kept = ['cluster', ...(check.variant ? ['variant'] : []), ...subject];
   const identity = ['cluster', ...(check.perInstance ? ['instance'] : []), ...subject];
   return {
     ...(followsOutage && {
@@ -80,14 +84,19 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
     }),
     alert: check.id,
     expr: check.perInstance
-      ? `max without (check, state) (${selectOneReporter(check.id, series)})`
+      ? `max without (${NON_IDENTIFYING_LABELS}) (${selectOneReporter(check.id, identity, series)})`
       : `max by (${kept.join(', ')}) (${series})`,
-    labels: { severity: getPrometheusAlertSeverity(check), component },
+    labels: {
+      severity: getPrometheusAlertSeverity(check),
+      component,
+      about: selectByVariant(variants, formatSubjectTemplate),
+      problem: check.id,
+    },
     annotations: annotateFromCheck(
       {
         alert: check.id,
-        summary: `${CLUSTER_PREFIX}${selectByVariant(variants, 'summary')}`,
-        impact: selectByVariant(variants, 'impact'),
+        summary: `${CLUSTER_PREFIX}${selectByVariant(variants, ({ summary }) => summary)}`,
+        impact: selectByVariant(variants, ({ impact }) => impact),
       },
       check.id,
       identity,
@@ -96,13 +105,20 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
   };
 }
 
+/** Returns the subject of a check, with `{name}` for the value of each label. */
+const formatSubjectTemplate = ({ labels, variant }: CheckDefinition): string =>
+  formatSubject(Object.fromEntries(labels.map((name) => [name, `{${name}}`])), variant);
+
 /** Returns a Go template that prints the text of the alert's variant. */
-function selectByVariant(variants: CheckVariants, field: 'summary' | 'impact'): string {
+function selectByVariant(
+  variants: CheckVariants,
+  getText: (check: CheckDefinition) => string,
+): string {
   const toTemplate = (check: CheckDefinition): string =>
-    fillTemplate(check[field], (name) => `{{ $labels.${name} }}`);
+    fillTemplate(getText(check), (name) => `{{ $labels.${name} }}`);
   const [first, ...others] = variants;
   const branches = others
-    .filter((check) => check[field] !== first[field])
+    .filter((check) => getText(check) !== getText(first))
     .map(
       (check) =>
         `if eq $labels.variant "${check.variant}" }}${toTemplate(check)}{{ else`,

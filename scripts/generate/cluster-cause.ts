@@ -14,7 +14,7 @@ import { HOLD } from './rule.ts';
 // An alert about a whole cluster quotes the cause of one node, but the nodes can differ. On
 // Proxmox VE, some are about to reset themselves while others keep their guests.
 //
-// Released exporters report a watchdog only in the text of the cause, so these templates match
+// The exporter reports a watchdog only in the text of the cause, so these templates match
 // that text. test/e2e/alerts/cluster-cause.test.ts fails if the exporter rewords it.
 
 const RESET_CONDITION = 'after 60 s without quorum or /etc/pve';

@@ -6,7 +6,13 @@ import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { annotate, annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
 import { createClusterCauseTemplates } from './cluster-cause.ts';
-import { dedent, MAX_SCRAPE_AGE, nest, type Rule } from './rule.ts';
+import {
+  dedent,
+  MAX_SCRAPE_AGE,
+  NON_IDENTIFYING_LABELS,
+  nest,
+  type Rule,
+} from './rule.ts';
 import {
   DEFAULT_JOB_TARGETS,
   FAILED_TARGETS,
@@ -26,8 +32,7 @@ import {
 // in a healthy cluster too.
 
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
-const QUORUM_LOSSES = 'corosync_quorum_transitions_total{to="inquorate"}';
-const QUORUM_CONNECTS = 'corosync_library_connects_total{library="quorum"}';
+const QUORUM_LOSSES = 'corosync_quorum_losses_total';
 
 /** How long a node's last report is remembered: two scrapes a minute apart, and some slack. */
 const MEMORY = '160s';
@@ -67,7 +72,7 @@ const EVALUATING_EXPORTERS = dedent(`
 
 /**
  * Nodes whose alert delay has elapsed. The health check only contributes that delay: without a
- * working one, as before release 0.7.0, the default applies.
+ * working one, the default applies.
  */
 const OVERDUE_NODES = `last_over_time(corosync_health_check{check="${NO_QUORUM.id}", state="firing"}[${MEMORY}])
 or on (cluster, instance) max_over_time(corosync_quorum_lost_seconds[${MEMORY}]) > ${NO_QUORUM.forSeconds}
@@ -126,12 +131,12 @@ const OWN_NETWORK_FAULT = "command=~'ip .*'";
 /** A second loss within MEMORY fires while its check is pending, and the firing texts are those of the first. */
 const QUORUM_CHECK_STATES = 'pending|firing';
 
-/** The series of an older exporter has no label `node`. */
+/** Without a working health check, the series has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
 const noQuorumLabels = {
   severity: 'critical',
   component: 'corosync',
-  problem: 'has no quorum',
+  problem: NO_QUORUM.id,
 };
 
 /** The alerts about nodes without quorum. */
@@ -170,7 +175,7 @@ export const quorumRules: readonly Rule[] = [
       'A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.\nThe alert starts only while the node responds. It then lasts while the last reports still say so.',
     alert: NO_QUORUM.id,
     expr: [
-      `max without (check, state) ${nest(OVERDUE_NODES)}`,
+      `max without (${NON_IDENTIFYING_LABELS}) ${nest(OVERDUE_NODES)}`,
       `and on (cluster, instance) ${INQUORATE_NODES}`,
       `and on (cluster, instance) ${nest(
         [
@@ -183,7 +188,7 @@ export const quorumRules: readonly Rule[] = [
     labels: {
       ...noQuorumLabels,
       node: NODE_NAME,
-      about: '{{ or $labels.about $labels.instance }}',
+      about: NODE_NAME,
     },
     annotations: annotateFromCheck(
       {
@@ -217,13 +222,11 @@ export const quorumRules: readonly Rule[] = [
     ),
   },
   {
-    comment: `Every node that had quorum within ${INTERRUPTION_RANGE} has lost it in that time, and quorum is back. A restart of Corosync\ncounts as a loss too, so the new connections are subtracted. The last line keeps the alert for 10m,\nalso if an exporter restarts and forgets its count.`,
+    comment: `Every node that had quorum within ${INTERRUPTION_RANGE} has lost it in that time, and quorum is back. The last line keeps the alert\nfor 10m, also if an exporter restarts and forgets its count.`,
     alert: 'CorosyncQuorumInterrupted',
     expr: dedent(`
       min by (cluster) (
         ${selectRise(QUORUM_LOSSES)}
-        - ignoring (to, library)
-        ${selectRise(QUORUM_CONNECTS)}
         and on (cluster, instance) max_over_time(corosync_quorum_quorate[${INTERRUPTION_RANGE}]) == 1
       ) > 0
       and on (cluster) corosync_quorum_quorate == 1
@@ -286,13 +289,13 @@ const STARTING_CLUSTERS = dedent(`
 
 /**
  * What the quorate nodes say about each node: 0 from one that misses it, and 1 from the node
- * itself, unless it has lost quorum between its last two scrapes.
+ * itself, unless it has lost quorum or restarted Corosync between its last two scrapes.
  */
 const QUORATE_VIEWS = dedent(`
   (
     corosync_membership_member == 0
     or corosync_node_info{local="true"}
-      unless on (cluster, instance) idelta(${QUORUM_LOSSES}[${MEMORY}]) > 0
+      unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[${MEMORY}]) > 0
   )
   and on (cluster, instance) ${RECENTLY_QUORATE_NODES}`);
 

@@ -1,6 +1,5 @@
 import { renderAlertReference } from './alert-reference.ts';
 import { renderBashCompletion } from './bash-completion.ts';
-import { renderPhraseIndex } from './legacy-phrase-index.ts';
 import { renderManPage } from './man-page.ts';
 import { renderMetricReference } from './metric-reference.ts';
 import { renderNotificationTemplate } from './notification-template.ts';
@@ -18,7 +17,6 @@ export const generatedFiles: Readonly<Record<string, () => string>> = {
   'config/test-alert.yml': renderTestRuleFile,
   'docs/alerts.md': renderAlertReference,
   'docs/metrics.md': renderMetricReference,
-  'docs/problems.md': renderPhraseIndex,
   'packaging/corosync-exporter.1': renderManPage,
   'packaging/corosync-exporter.bash': renderBashCompletion,
 };

@@ -2,7 +2,7 @@ import { Document, isMap, visit } from 'yaml';
 import { checksByComponent } from '../../exporter/health/catalog.ts';
 import { createCheckRule, groupVariants } from './check-rules.ts';
 import { quorumRules, reachabilityRules, testRule } from './cluster-rules.ts';
-import { fallbackRule, oldExporterRules } from './legacy-rules.ts';
+import { fallbackRule } from './fallback-rule.ts';
 import { HOLD, type Rule, type RuleGroup } from './rule.ts';
 import { labelConflictRule, targetRules } from './target-rules.ts';
 
@@ -56,7 +56,7 @@ export const ruleGroups: readonly RuleGroup[] = [
   {
     name: 'corosync-exporter',
     interval: '1m',
-    rules: [...oldExporterRules, labelConflictRule],
+    rules: [labelConflictRule],
   },
 ].flatMap(splitLargeGroup);
 

@@ -40,6 +40,12 @@ export const MAX_SCRAPE_AGE = '65s';
 /** How long an alert outlasts the series of its check: two minutes without data, and a scrape interval. */
 export const HOLD = '3m';
 
+/**
+ * The labels of `corosync_health_check` that do not tell two alerts apart. A rule sets `about` and
+ * `problem` itself, so that two releases that word them differently raise one alert.
+ */
+export const NON_IDENTIFYING_LABELS = 'check, state, about, problem';
+
 /** Selects the last sample of each series within HOLD, so that a failed scrape changes nothing. */
 export const selectHeld = (selector: string): string =>
   `last_over_time(${selector}[${HOLD}])`;

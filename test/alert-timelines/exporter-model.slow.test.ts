@@ -9,7 +9,7 @@ import type { NodeState } from './ground-truth.ts';
 import type { Timeline } from './timeline.ts';
 
 const MODELLED =
-  /^corosync_(up|quorum_quorate|quorum_lost_seconds)$|^corosync_membership_member |to=inquorate|connects_total library=quorum|^corosync_node_info local=true|success collector=corosync|^corosync_health_check check=Corosync(NodeWithoutQuorum|NodeMissing|ExporterCollectorFailed) /;
+  /^corosync_(up|quorum_quorate|quorum_losses_total|quorum_lost_seconds)$|^corosync_membership_member |to=inquorate|connects_total library=quorum|^corosync_node_info local=true|success collector=corosync|^corosync_health_check check=Corosync(NodeWithoutQuorum|NodeMissing|ExporterCollectorFailed) /;
 const ALL = [1, 2, 3, 4, 5];
 /** The members that node1 sees, or a fault of node1. */
 type Step = readonly number[] | 'Corosync is dead' | 'the exporter restarts';
@@ -114,7 +114,6 @@ describe.each(Object.entries(STORIES))('when %s', (_, steps) => {
         scrape: startExporter(corosync, override, failsEvaluation),
         model: new ExporterModel({
           size: 5,
-          oldExporters: [],
           ...(override && { override }),
         }),
       });

@@ -18,7 +18,7 @@ import { listIds, type Timeline } from './timeline.ts';
 /** The series of one scrape, by keys such as `name label=value`. */
 export type Scrape = ReadonlyMap<string, number>;
 
-type Settings = Pick<Timeline, 'size' | 'override' | 'oldExporters'>;
+type Settings = Pick<Timeline, 'size' | 'override'>;
 
 /** What an exporter keeps in its state directory. */
 export interface Disk {
@@ -98,7 +98,9 @@ export class ExporterModel {
   #previous: NodeState | undefined;
   #quorate: boolean | undefined;
   #changedAt = 0;
-  #losses = 0;
+  #transitions = 0;
+  /** Unlike the transitions, the losses omit the restarts of Corosync. */
+  #restartsWithQuorum = 0;
   #connects = 0;
   #wasDisconnected = true;
 
@@ -115,7 +117,10 @@ export class ExporterModel {
       this.#wasDisconnected ||= daemon !== 'frozen';
     } else {
       // A restarted Corosync begins without quorum.
-      if (this.#wasDisconnected && this.#quorate) this.#setQuorate(false, time);
+      if (this.#wasDisconnected && this.#quorate) {
+        this.#setQuorate(false, time);
+        this.#restartsWithQuorum += 1;
+      }
       if (this.#wasDisconnected) this.#connects += 1;
       this.#wasDisconnected = false;
       this.#setQuorate(quorate, time);
@@ -128,14 +133,19 @@ export class ExporterModel {
   }
 
   scrape({ id, members, quorate, failsEvaluation }: NodeState, time: number): Scrape {
-    const { size, oldExporters } = this.#settings;
+    const { size } = this.#settings;
     const series = new Map([
       ['up', 1],
       ['corosync_up', Number(members !== undefined)],
       ['corosync_library_connects_total library=quorum', this.#connects],
     ]);
     if (this.#quorate !== undefined)
-      series.set('corosync_quorum_transitions_total to=inquorate', this.#losses);
+      series
+        .set('corosync_quorum_transitions_total to=inquorate', this.#transitions)
+        .set(
+          'corosync_quorum_losses_total',
+          this.#transitions - this.#restartsWithQuorum,
+        );
     if (members) {
       series.set('corosync_quorum_quorate', Number(quorate));
       series.set('corosync_quorum_lost_seconds', quorate ? 0 : time - this.#changedAt);
@@ -146,7 +156,6 @@ export class ExporterModel {
           Number(members.includes(each)),
         );
     }
-    if (oldExporters.includes(id)) return series;
     series.set('corosync_exporter_collector_success collector=corosync', 1);
     // The exporter learns the name of its node from Corosync.
     const nodeLabel = this.#quorate === undefined ? '' : ` node=node${id}`;
@@ -201,7 +210,7 @@ export class ExporterModel {
 
   #setQuorate(quorate: boolean, time: number): void {
     if (quorate === this.#quorate) return;
-    if (this.#quorate) this.#losses += 1;
+    if (this.#quorate) this.#transitions += 1;
     this.#quorate = quorate;
     this.#changedAt = time;
   }

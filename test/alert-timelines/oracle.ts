@@ -148,9 +148,7 @@ function* checkNodes(evidence: Evidence): Iterable<Violation> {
   const alerts = evidence.alerts.filter(({ name }) => name !== INTERRUPTED);
   if (timeline.override || timeline.isPlanned) return;
   // Only a health check can report a missing node.
-  const hasChecks =
-    timeline.oldExporters.length === 0 &&
-    timeline.faults.every(({ kind }) => kind !== 'evaluation');
+  const hasChecks = timeline.faults.every(({ kind }) => kind !== 'evaluation');
   for (const id of listIds(timeline.size)) {
     const covering = alerts.filter(({ node }) => !node || node === `node${id}`);
     const absences = listSpans(truth, (state) => {

@@ -42,8 +42,6 @@ export interface Timeline {
    * drops a target a minute after its node has lost power.
    */
   readonly targets: 'static' | 'shipped' | 'http_sd' | 'dynamic';
-  /** The nodes whose exporter is older than 0.7.0, and so has no health checks. */
-  readonly oldExporters: readonly number[];
   /** The delay of CorosyncNodeWithoutQuorum in exporter.yml. */
   readonly override?: 120 | 'never';
   /** A watchdog resets a node after a minute without quorum, once. Its boot takes this long. */
@@ -110,7 +108,6 @@ export function generateTimeline(seed: number, index: number): Timeline {
       'http_sd',
       'dynamic',
     ]),
-    oldExporters: next() < 0.2 ? pickNodes(int(1, size)) : [],
   };
   if (next() < 0.1) {
     const work = pick([
@@ -207,7 +204,7 @@ export function generateTimeline(seed: number, index: number): Timeline {
   }
   const watchdog = next() < 0.15 && { watchdogBootSeconds: int(30, 150) };
   // An override needs working health checks.
-  if (cluster.oldExporters.length === 0 && next() < 0.15)
+  if (next() < 0.15)
     return { ...cluster, ...watchdog, faults, override: pick([120, 'never']) };
   if (next() < 0.2)
     faults.push({

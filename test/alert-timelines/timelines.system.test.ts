@@ -1,4 +1,7 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { tempDir } from '../support/temp-dir.ts';
 import { type Outcome, testTimelines } from './evaluate.ts';
 import { INTERRUPTED } from './interruptions.ts';
 import {
@@ -30,7 +33,6 @@ const createTimeline = (
   scrapeInterval: 15,
   offsets: [3, 8, 12],
   targets: 'static',
-  oldExporters: [],
   faults,
   ...settings,
 });
@@ -52,8 +54,15 @@ test('with scrapes at least every 30 s, the quorum alerts are right on a sample 
   expect(outcomes.flatMap(({ pageDelays }) => pageDelays).length).toBeGreaterThan(5);
 });
 
-test('the sample reveals the faults of the rules of 0.7.0', () => {
-  const rules = 'test/contracts/released-rules/0.7.0/alerts.yml';
+/** Writes the rules with a fault, to show that the oracle notices it. Returns their path. */
+function damageRules(pattern: RegExp, replacement: string): string {
+  const file = join(tempDir, 'damaged-rules.yml');
+  writeFileSync(file, readFileSync(RULES, 'utf8').replace(pattern, replacement));
+  return file;
+}
+
+test('the sample reveals rules that forget their own alerts', () => {
+  const rules = damageRules(/\bALERTS\{/g, 'absent_series{');
   const kinds = testTimelines(rules, SAMPLE).flatMap(({ violations }) =>
     violations.map(({ kind }) => kind),
   );
@@ -79,23 +88,17 @@ test('a planned reboot four minutes after CorosyncSilent raises no alert', () =>
   expect(listNames(outcome)).toEqual(['CorosyncSilent']);
 });
 
-test.each([
-  ['are older than 0.7.0', ALL, []],
-  ['cannot evaluate their checks', [], [createFault('evaluation', [0, END], ALL)]],
-])(
-  'CorosyncSilent lasts until CorosyncQuorumLost is sent, if the exporters %s',
-  (_, oldExporters, faults) => {
-    const outage = [
-      createFault('power', [200, 400], [1]),
-      createFault('power', [200, END], [2, 3]),
-    ];
-    const outcome = play([...outage, ...faults], { oldExporters });
-    expect(listNames(outcome)).toEqual(
-      expect.arrayContaining(['CorosyncSilent', 'CorosyncQuorumLost']),
-    );
-    expect(outcome.violations).toEqual([]);
-  },
-);
+test('CorosyncSilent lasts until CorosyncQuorumLost is sent, if the exporters cannot evaluate their checks', () => {
+  const outage = [
+    createFault('power', [200, 400], [1]),
+    createFault('power', [200, END], [2, 3]),
+  ];
+  const outcome = play([...outage, createFault('evaluation', [0, END], ALL)]);
+  expect(listNames(outcome)).toEqual(
+    expect.arrayContaining(['CorosyncSilent', 'CorosyncQuorumLost']),
+  );
+  expect(outcome.violations).toEqual([]);
+});
 
 test('a second loss of quorum, five minutes after the first has ended, is a new alert', () => {
   const outcome = play(
@@ -171,8 +174,8 @@ test('the isolation of one of two nodes is no interruption, also if the other th
   );
 });
 
-test('the oracle notices that the rules of 1.0.2 miss a short loss', () => {
-  const rules = 'test/contracts/released-rules/1.0.2/alerts.yml';
+test('the oracle notices rules that miss a short loss', () => {
+  const rules = damageRules(/corosync_quorum_losses_total/g, 'absent_series');
   const [outcome] = testTimelines(rules, [createTimeline([createStall(3, 400, 5)])]);
   expect(outcome?.violations).toMatchObject([{ kind: 'missed', subject: INTERRUPTED }]);
 });

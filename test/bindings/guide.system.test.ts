@@ -64,7 +64,7 @@ test.each([
   { target: 'es2015', lib: ['es2015'], types: [] },
   { target: 'es2020', lib: ['es2020'], types: ['node'] },
   { target: 'esnext', lib: ['esnext'], types: [] },
-])('a program written for 0.9.0 compiles with %j', (options) => {
+])('a program written for the release compiles with %j', (options) => {
   const source = `import { Cpg, type CpgEvent, DispatchMode } from 'corosync-exporter';
     export async function run(listener: (event: CpgEvent) => void): Promise<number> {
       const cpg = await Cpg.connect();

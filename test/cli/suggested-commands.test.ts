@@ -82,7 +82,7 @@ const nodes = readdirSync('exporter', { recursive: true, encoding: 'utf8' })
     listNodes(parseAst(readFileSync(join('exporter', file), 'utf8'), { lang: 'ts' })),
   );
 
-const annotations = ['config/alerts.yml', 'config/legacy-alerts-0.6.0.yml']
+const annotations = ['config/alerts.yml']
   .flatMap((file) => parseYaml(readFileSync(file, 'utf8')).groups)
   .flatMap(({ rules }) => rules)
   .flatMap((rule): string[] => Object.values(rule.annotations ?? {}));

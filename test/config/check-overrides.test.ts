@@ -18,13 +18,11 @@ import { ConfigError } from '../../exporter/config/config-error.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../../exporter/health/catalog.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
-import { applyAlertDelayOverrides } from '../../exporter/health/overrides.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
-import { createProblem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
 import { evaluate, listProblems } from '../support/evaluate.ts';
-import { scaleRuns, slowTest } from '../support/quick-run.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -32,7 +30,6 @@ import {
   buildResource,
 } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
-import { RELEASED_PHRASES } from './legacy-phrases.ts';
 
 const file = join(tempDir, 'exporter.yml');
 const RUNS = { seed: 1, numRuns: scaleRuns(200) };
@@ -74,8 +71,6 @@ describe('the section checks', () => {
     ['PacemakerResourceDown:\n    web: 5m\n    db: never', 300, Infinity],
     ['PacemakerResourceDown web: 5m\n  PacemakerResourceDown: 1h', 300, 3_600],
     ['PacemakerResourceDown: 1h\n  PacemakerResourceDown web: 5m', 300, 3_600],
-    ['PacemakerResourceDown: 1h\nproblems:\n  is down: 5m', 3_600, 3_600],
-    ['PacemakerResourceDown: 1h\nproblems:\n  web is down: 5m', 300, 3_600],
   ])('%j sets the delays of web and db to %d and %d s', async (lines, web, db) => {
     expect(await getDelays(`checks:\n  ${lines}`)).toEqual({ web, db });
   });
@@ -115,6 +110,7 @@ describe('the section checks', () => {
 
   test.each([
     ['pacemakerresourcedown: 5m', /:2: .* Write PacemakerResourceDown$/],
+    ['web is down: 5m', /:2: .* unknown check. Use the ID/],
     ['PacemakerResourceGone: 5m', /:2: .* unknown check/],
     [
       'PacemakerResourceDown: 5',
@@ -173,62 +169,6 @@ describe('the section checks', () => {
   });
 });
 
-describe('the section problems of release 0.6.0', () => {
-  test.each([
-    ['is down: 2d', 172_800, 172_800],
-    ['are down: 90s', 90, 90],
-    ['web is down: 20m', 1_200, DEFAULT_SECONDS],
-    ['web and db are down: never', Infinity, Infinity],
-    ['mail, db and web are down: 1.5h', 5_400, 5_400],
-    ['web is down:', DEFAULT_SECONDS, DEFAULT_SECONDS],
-  ])('%j sets the delays of web and db to %d and %d s', async (line, web, db) => {
-    expect(await getDelays(`problems:\n  ${line}`)).toEqual({ web, db });
-  });
-
-  test('a subject can contain a colon', async () => {
-    expect(await getDelays('problems:\n  vm:102 is down: 90s', ['vm:102'])).toEqual({
-      'vm:102': 90,
-    });
-  });
-
-  test('a link is named as on the page of 0.6.0', async () => {
-    const text = "problems:\n  'Link 0 between node1 and node2 is down': 1.5h";
-    const state = await configure(buildCluster({ broken: [[1, 2]] }), text);
-    const delays = listProblems(state).map(
-      (each) => `${each.check.id} ${each.forSeconds}`,
-    );
-    expect([...new Set(delays)]).toEqual(['CorosyncLinkDown 5400']);
-  });
-
-  slowTest.each(RELEASED_PHRASES)(
-    '%j works alone, after a name and after a list',
-    async (phrase) => {
-      const checks = allChecks.filter(({ legacy }) => legacy?.[1] === phrase);
-      expect(checks).not.toEqual([]);
-      const plural = phrase
-        .replace(/^is\b/, 'are')
-        .replace(/^has\b/, 'have')
-        .replace(/^does\b/, 'do')
-        .replace(/^(\w+)s\b/, '$1');
-      const expected = { [phrase]: 7, [`b ${phrase}`]: 7, [`a, b and c ${plural}`]: 7 };
-      for (const [key, seconds] of Object.entries({
-        ...expected,
-        [`a ${phrase}`]: 1,
-      })) {
-        const overrides = await readOverrides(`problems:\n  ${key}: 7s`);
-        for (const check of checks) {
-          const details = { command: '', legacyAbout: 'b', forSeconds: 1 };
-          const problem = applyAlertDelayOverrides(
-            createProblem(check, {}, details),
-            overrides,
-          );
-          expect(problem.forSeconds, key).toBe(seconds);
-        }
-      }
-    },
-  );
-});
-
 describe('an override that matches nothing', () => {
   const CHECK_ID = 'CorosyncExporterUnusedOverride';
   const buildStandby = () =>
@@ -249,10 +189,6 @@ describe('an override that matches nothing', () => {
     'PacemakerUnattended Node3',
     'PacemakerUnattended node3.example.com',
     'PacemakerUnattended node3 is in standby',
-    'Node3 is in standby',
-    'node3.example.com is in standby',
-    'Quorate, but node3 is in standby',
-    'web, db and 2 others cannot fail over',
   ])('%j is shown by doctor and on the page', async (key) => {
     const state = await configure(buildStandby(), `checks:\n  ${key}: never`);
     expect(diagnoseCluster(state)).toContainEqual(
@@ -269,9 +205,6 @@ describe('an override that matches nothing', () => {
     'PacemakerUnattended node2',
     'PacemakerResourceDown web',
     'CorosyncLinkDown 1',
-    'node2 and node3 are in standby',
-    'Link 0 between node1 and node2 is down',
-    'Pacemaker does not fence',
   ])('%j is not reported, even while its check passes', async (key) => {
     const state = await configure(buildStandby(), `checks:\n  ${key}: never`);
     expect(listProblems(state).map(({ check }) => check.id)).not.toContain(CHECK_ID);

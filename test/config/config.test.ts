@@ -107,12 +107,18 @@ describe('exporter.yml', () => {
 
   const text = 'cpg:\n  join: false\n# Ünicode\ncollector:\n  stats: ^ä';
   const utf16 = Buffer.from(`\uFEFF${text}`, 'utf16le');
+  test.each([utf16, Buffer.from(utf16).swap16()])(
+    'is refused in UTF-16, with the remedy',
+    async (bytes) => {
+      await expect(read(bytes)).rejects.toThrow(
+        /\.yml: not a text file\. Save it in UTF-8$/,
+      );
+    },
+  );
+
   test.each([
     ['UTF-8 with a byte-order mark', `\uFEFF${text}`],
-    ['UTF-16, little endian', utf16],
-    ['UTF-16, big endian', Buffer.from(utf16).swap16()],
     ['Windows line endings', text.replaceAll('\n', '\r\n')],
-    ['no-break spaces', text.replace(': ', ':\xA0')],
     ['classic Mac OS line endings', text.replaceAll('\n', '\r')],
   ])('can be saved with %s', async (_, bytes) => {
     expect(await read(bytes)).toEqual({
@@ -166,16 +172,16 @@ test.each([
     /^bad.yml:2: web.config.file: there is no file .*\/gone.yml\. Write the path of a file, not "gone.yml"$/,
   ],
   [
-    'problems:\n  db is startng: 20m',
-    /^bad.yml:2: problems.db is startng: unknown check. Use the ID /,
+    'problems:\n  db is starting: 20m',
+    /^bad.yml:2: problems.db .*: unknown setting. Write checks:/,
   ],
   [
-    'problems:\n  db is starting: 20 minutes',
-    'bad.yml:2: problems.db is starting: write a duration such as 20m, or never, not "20 minutes"',
+    'checks:\n  PacemakerResourceStarting db: 20 minutes',
+    'bad.yml:2: checks.PacemakerResourceStarting db: write a duration such as 20m, or never, not "20 minutes"',
   ],
   [
-    'problems:\n  - node3 is in standby: never',
-    'bad.yml:1: problems: write the lines below it without -',
+    'checks:\n  - PacemakerUnattended node3: never',
+    'bad.yml:1: checks: write the lines below it without -',
   ],
   [
     'cpg:\n\tjoin: true',
@@ -211,7 +217,6 @@ test.each([
 test('any file is either read, or refused with one line that names it', async () => {
   const part = oneof(
     constantFrom(
-      'problems:',
       'checks:',
       'web:',
       'cpg.join:',

@@ -32,7 +32,7 @@ function listImports(file: string): { all: string[]; values: string[] } {
 const layers = [
   ['util'],
   ['model'],
-  ['corosync'],
+  ['corosync', 'formats'],
   ['collectors', 'peers', 'history'],
   ['health'],
   ['config', 'reboot'],
@@ -41,9 +41,6 @@ const layers = [
   ['http'],
   ['cli'],
 ];
-
-/** These translate between the types of any layer and stored or transmitted data. */
-const translators = ['formats', 'compat'];
 
 const getDirectory = (path: string) => /^exporter\/([^/]+)\//.exec(path)?.[1];
 const getCollector = (path: string) =>
@@ -57,7 +54,6 @@ function mayImport(file: string, target: string): boolean {
   const [from, to] = [getCollector(file), getCollector(target)];
   if (from && to) return from === to;
   const [directory, other] = [getDirectory(file), getDirectory(target)];
-  if (translators.some((each) => each === directory || each === other)) return true;
   return (
     directory === other ||
     (other !== undefined && getLayer(other) < getLayer(directory))
@@ -66,10 +62,32 @@ function mayImport(file: string, target: string): boolean {
 
 test('imports point to lower layers, and collectors do not import each other', () => {
   const directories = new Set(files.flatMap((file) => getDirectory(file) ?? []));
-  expect([...directories].sort()).toEqual([...layers.flat(), ...translators].sort());
+  expect([...directories].sort()).toEqual(layers.flat().sort());
   const violations = files.flatMap((file) =>
     listImports(file)
       .all.filter((target) => target.endsWith('.ts') && !mayImport(file, target))
+      .map((target) => `${file} imports ${target}`),
+  );
+  expect(violations).toEqual([]);
+});
+
+/** The directories of `exporter/history`, lowest layer first. Its own files come last. */
+const historyLayers = [
+  'clocks',
+  'storing',
+  'explaining',
+  'incidents',
+  'recording',
+  undefined,
+];
+
+test('the directories of the history form no circle', () => {
+  const isInHistory = (path: string) => path.startsWith('exporter/history/');
+  const getRank = (path: string) =>
+    historyLayers.indexOf(/^exporter\/history\/([^/]+)\//.exec(path)?.[1]);
+  const violations = files.filter(isInHistory).flatMap((file) =>
+    listImports(file)
+      .all.filter((target) => isInHistory(target) && getRank(target) > getRank(file))
       .map((target) => `${file} imports ${target}`),
   );
   expect(violations).toEqual([]);

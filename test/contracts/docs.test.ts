@@ -6,19 +6,17 @@ import { clusterDashboard } from '../../dashboards/cluster.ts';
 import { overviewDashboard } from '../../dashboards/clusters.ts';
 import { servicesDashboard } from '../../dashboards/services.ts';
 import { settings } from '../../exporter/config/config.ts';
-import { allChecks } from '../../exporter/health/catalog.ts';
 import { generatedFiles } from '../../scripts/generate/files.ts';
 import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
 import { hasFixedValues, readDocumentedValues } from '../support/label-values.ts';
-import {
-  findDeadLinks,
-  linkResolves,
-  listAnchors,
-  toAnchor,
-} from '../support/links.ts';
+import { findDeadLinks, linkResolves, listAnchors } from '../support/links.ts';
 import { slowTest } from '../support/quick-run.ts';
-import { PAST_RELEASES } from '../support/releases.ts';
+import {
+  getReleasedFilePath,
+  LATEST_RELEASE,
+  PAST_RELEASES,
+} from '../support/releases.ts';
 import { findAlertingFiles } from '../support/rule-files.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -39,7 +37,7 @@ const allRuleFiles = (['current', ...PAST_RELEASES] as const).flatMap(
   (release) => findAlertingFiles(release).rules,
 );
 const metricUsers = [
-  ...allRuleFiles,
+  ...findAlertingFiles('current').rules,
   ...dashboards.map(({ uid }) => `dashboards/${uid}.json`),
 ];
 const alertNames = ruleGroups.flatMap(({ rules }) => rules.map(({ alert }) => alert));
@@ -108,18 +106,16 @@ test('the runbook links of all releases resolve', () => {
   ]);
   expect(links.length).toBeGreaterThan(100);
   const anchors = new Map(guides.map((file) => [file, listAnchors(file)]));
-  for (const [, file = '', anchor] of links)
+  // Its alert could fire only for an exporter that cannot run beside this one.
+  const isWithdrawn = (anchor?: string) => anchor === 'corosyncexporterold';
+  for (const [, file = '', anchor] of links.filter((link) => !isWithdrawn(link[2])))
     expect(anchors.get(file), file).toContain(anchor);
-  // CorosyncProblem derives its link from the phrase.
-  expect(anchors.get('docs/problems.md')).toEqual(
-    expect.arrayContaining(
-      allChecks.map(({ id, legacy }) => toAnchor(legacy?.[1] ?? id)),
-    ),
-  );
   // These were headings in a release.
   expect(anchors.get('docs/runbooks.md')).toEqual(
     expect.arrayContaining(
-      read('test/contracts/released-runbook-anchors.txt').trim().split('\n'),
+      read(getReleasedFilePath(LATEST_RELEASE, 'runbook-anchors.txt'))
+        .trim()
+        .split('\n'),
     ),
   );
 });

@@ -5,7 +5,7 @@ import { formatWithAndWithoutCache } from './golden/adapter.ts';
 import { TestCluster } from './golden/cluster.ts';
 import { findDifferences } from './golden/compare.ts';
 import { isIntendedChange } from './golden/intended-changes.ts';
-import { type Output, readRecording, writeOutputs } from './golden/recordings.ts';
+import { type Output, readOutputs, writeOutputs } from './golden/recordings.ts';
 import { type Scenario, scenarios } from './golden/scenarios.ts';
 
 // Runs the exporter through the scenarios in which the releases were recorded, and
@@ -17,7 +17,7 @@ const recordedVersion = process.env.GOLDEN_RECORD;
 const outputsByVersion = new Map<string, Record<string, Output>>();
 
 function getRecorded(version: string, scenario: string): Output {
-  const outputs = outputsByVersion.get(version) ?? readRecording(version, 'outputs');
+  const outputs = outputsByVersion.get(version) ?? readOutputs(version);
   outputsByVersion.set(version, outputs);
   const output = outputs[scenario];
   if (!output) throw new Error(`${scenario} was not recorded for ${version}`);
@@ -57,7 +57,7 @@ if (recordedVersion) {
       const differences = findDifferences(released, output)
         .filter(({ path }) => !isIntendedChange(name, path))
         .map(({ path, message }) => `${path} ${message}`);
-      expect(differences).toEqual([]);
+      expect(differences, differences.join('\n')).toEqual([]);
       expect(findUndocumentedValues(Object.keys(output.metrics))).toEqual([]);
     },
   );

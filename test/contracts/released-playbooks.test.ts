@@ -3,15 +3,12 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
-import {
-  getPlaybookPath,
-  RELEASES_WITH_NEW_PLAYBOOK,
-} from '../support/playbook-files.ts';
+import { getReleasedFilePath, PAST_RELEASES } from '../support/releases.ts';
 
 const STOP_COMMAND = 'ha-manager set vm:101 --state stopped   # stops the guest';
 
 test.each([
-  ...RELEASES_WITH_NEW_PLAYBOOK.map(getPlaybookPath),
+  ...PAST_RELEASES.map((release) => getReleasedFilePath(release, 'update-cluster.yml')),
   'config/update-cluster.yml',
 ])('%s takes the lock, and runs only the stop commands of an approval', (path) => {
   const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(
@@ -37,7 +34,7 @@ test.each([
     notChecked: ['ha-manager', 'a name with\nha-manager in it'],
   }).split('\n');
   expect(lines).toContain('2 guests outside HA will stop if the node reboots.');
-  // Apart from these loops, the released playbooks read only the exit status. 0.5.0 has none.
+  // Apart from these loops, the released playbooks read only the exit status.
   for (const loop of tasks.flatMap((task) => task.loop ?? [])) {
     const [, pattern] = /stdout_lines \| select\('match', '(.+)'\)/.exec(loop) ?? [];
     expect(lines.filter((line) => new RegExp(`^${pattern}`).test(line))).toEqual([

@@ -1,68 +1,13 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { readConfig } from '../../exporter/config/config.ts';
 import * as library from '../../src/index.ts';
 import { tempDir } from '../support/temp-dir.ts';
-import { type Json, readRecording } from './golden/recordings.ts';
 
-// Every later version keeps what a release has offered. golden.slow.test.ts holds the exporter
-// to the latest recording, and the first two tests here hold the recording of 0.6.0 to earlier
-// releases. test/http/app.test.ts covers the routes.
-
-/**
- * Lists the metrics of a recorded release as `name type label...`, and the keys of its
- * /api/v1/state as paths in which `*` stands for an index or a node ID.
- */
-function listInterface(version: string): Set<string> {
-  const entries = new Set<string>();
-  const addKeys = (value: Json, parent: string): void => {
-    if (typeof value !== 'object' || value === null) return;
-    for (const [key, child] of Object.entries(value)) {
-      const path = `${parent}/${/^\d+$/.test(key) ? '*' : key}`;
-      entries.add(path);
-      addKeys(child, path);
-    }
-  };
-  for (const { types, metrics, state } of Object.values(
-    readRecording(version, 'outputs'),
-  )) {
-    addKeys(state, '');
-    for (const [name, type] of Object.entries(types)) entries.add(`${name} ${type}`);
-    for (const series of Object.keys(metrics)) {
-      const [name = ''] = series.split('{');
-      const labels = Array.from(series.matchAll(/[{,](\w+)="/g), ([, label]) => label);
-      entries.add([name, types[name], ...labels].join(' '));
-    }
-  }
-  return entries;
-}
-
-const latest = listInterface('0.6.0');
-
-test('every metric and state key in released.txt is still served', () => {
-  const lines = readFileSync('test/contracts/released.txt', 'utf8').trim().split('\n');
-  const missing = lines.filter((line) => {
-    const words = line.split(' ');
-    return !latest.has([...words.slice(0, 2), ...words.slice(2).sort()].join(' '));
-  });
-  expect(missing).toEqual([]);
-});
-
-test('0.6.0 serves everything that 0.5.0 did, except for a few listed keys', () => {
-  const missing = [...listInterface('0.5.0')].filter((entry) => !latest.has(entry));
-  // 0.6.0 derives node and quorum events from membership records, and sends them as
-  // news only to older peers.
-  const dropped = [
-    /^\/changes\/\*\/(alone|left\/\*\/boot)$/,
-    /^\/views\/\*\/news\/\*\//,
-    /^\/pacemaker\/resources\/\*\/disabledBy\/nodes\/\*$/,
-  ];
-  expect(missing.filter((entry) => !dropped.some((each) => each.test(entry)))).toEqual(
-    [],
-  );
-});
+// Every later version keeps what a release has offered. golden.slow.test.ts covers the metrics
+// and the JSON, and test/http/app.test.ts the routes.
 
 test('every released flag and setting is accepted', async () => {
   const flags = [

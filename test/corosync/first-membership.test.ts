@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { serializeCorosyncStateV1 } from '../../exporter/compat/state-v1/corosync.ts';
 import { CsError } from '../../src/index.ts';
 import { changes, corosync, pass, read, scrape } from '../support/simulation.ts';
 
@@ -34,7 +33,6 @@ test('the metrics, the state API and the events report that Corosync as stopped'
   const value = await scrape();
   expect(value('corosync_up')).toBe(0);
   expect(value('corosync_down_seconds')).toBeGreaterThan(59);
-  expect(serializeCorosyncStateV1(await read())).toMatchObject({ problem: 'stopped' });
   expect(changes).toMatchObject([{ kind: 'up' }, { kind: 'down', problem: 'stopped' }]);
 });
 

@@ -29,11 +29,10 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
   );
   await startQnetd(lab, 1);
   const other = startQdevice(lab, 2);
-  const votesOfOthers = async () =>
-    JSON.parse((await exporter.scrape('/api/v1/state')).body).votesOfOthers;
-  // The other node would keep quorum with the device's vote, which this node does not
-  // have.
-  await expect.poll(votesOfOthers).toBe(3);
+  // The other node would keep quorum with the device's vote, which this node does not have.
+  await expect
+    .poll(async () => (await lab.exec(2, 'corosync-quorumtool', ['-s'])).stdout)
+    .toMatch(/Total votes: +3/);
   expect((await exporter.scrape()).value(total)).toBe(2);
   other.kill('SIGTERM');
   const qdevice = startQdevice(lab, 1);

@@ -62,6 +62,7 @@ function* listCorosyncSeries(
   for (const [name, value] of Object.entries(plain)) yield define(name, value);
   const library = 'quorum';
   yield define('corosync_quorum_transitions_total', 4, { to: 'inquorate' });
+  yield define('corosync_quorum_losses_total', 3);
   yield define('corosync_library_connects_total', 2, { library });
   yield define('corosync_exporter_collector_success', 1, { collector: 'corosync' });
   yield define('corosync_dispatch_errors_total', 0, { library, code: 'LIBRARY' });

@@ -72,7 +72,7 @@ const withholdQuorum = (node: string, seconds: number): Change[] => [
 
 export const loseQuorum = (node: string, seconds: number): Change[] => [
   ...withholdQuorum(node, seconds),
-  count(`^${node} .*quorum_transitions`),
+  count(`^${node} .*quorum_(transitions|losses)`),
 ];
 
 /** A restart of a Corosync that has no quorum counts no further loss. */
@@ -101,7 +101,7 @@ const restartCorosync = (node: string, seconds: number): Change[] => [
   set(`^${node} (corosync|pacemaker)_up`, 0, seconds),
 ];
 const RESTART_OF_EXPORTERS: readonly Change[] = [
-  reset('quorum_transitions', 0),
+  reset('quorum_(transitions|losses)', 0),
   reset('library_connects', 1),
   reset('call_errors', undefined),
 ];
@@ -208,7 +208,7 @@ export const INCIDENTS: readonly Incident[] = [
       set('^node3 .*(quorum_quorate|node[12] online)|^node[12] .*node3 online', 0),
       set('^node3 .*(node[12] unclean|web down)|^node[12] .*node3 unclean', 1),
       set('^node3 .*representative', 3),
-      count('^node3 .*quorum_transitions'),
+      count('^node3 .*quorum_(transitions|losses)'),
     ],
     shows: [
       'Node history / node3: no quorum',
@@ -241,7 +241,10 @@ export const INCIDENTS: readonly Incident[] = [
   {
     name: 'a restart of all exporters, after which one node loses quorum',
     seconds: 200,
-    changes: [...RESTART_OF_EXPORTERS, count('^node2 .*quorum_transitions', 200)],
+    changes: [
+      ...RESTART_OF_EXPORTERS,
+      count('^node2 .*quorum_(transitions|losses)', 200),
+    ],
     shows: ['Node history / node2: no quorum', LOST_QUORUM],
   },
   {

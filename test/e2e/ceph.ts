@@ -1,14 +1,12 @@
 // npm run test:ceph: reboots the nodes of a real Ceph cluster in turn, under write load, as
-// fast as may-reboot allows. Release 0.6.0, which does not ask Ceph, is the control. The
-// argument `current` or `0.6.0` selects one of the two runs.
+// fast as may-reboot allows.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LabCeph } from '../lab/ceph.ts';
 import { CephLoad, type CephLoadResult } from '../lab/ceph-load.ts';
-import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
+import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { type CommandResult, collectOutput, pollUntil } from '../lab/processes.ts';
-import { buildRelease, type Release } from '../lab/releases.ts';
 
 const DOWNTIME_SECONDS = 15;
 /** A real node first has to activate the OSD's volume, and to open a much larger store. */
@@ -20,11 +18,10 @@ const DAEMONS_MODULE = new URL(
   import.meta.url,
 ).href;
 
-/** A lab with Ceph and the exporters of one release. */
+/** A lab with Ceph and exporters. */
 interface Cluster {
   readonly lab: Lab;
   readonly ceph: LabCeph;
-  readonly release: Release;
   /** By node ID minus one. */
   readonly exporters: Exporter[];
 }
@@ -38,14 +35,15 @@ const log = (text: string): void =>
   console.log(`${new Date().toISOString().slice(11, 19)} ${text.trim()}`);
 
 function runMayReboot(
-  { lab, ceph, release }: Cluster,
+  { lab, ceph }: Cluster,
   nodeid: number,
   ...args: string[]
 ): Promise<CommandResult> {
   const env = { ...ceph.spawnOptions.env, STATE_DIRECTORY: lab.node(nodeid).stateDir };
-  const { exporter } = buildRelease(release);
   const options = { ...ceph.spawnOptions, env };
-  return collectOutput(lab.spawn(nodeid, exporter, ['may-reboot', ...args], options));
+  return collectOutput(
+    lab.spawn(nodeid, EXPORTER_PATH, ['may-reboot', ...args], options),
+  );
 }
 
 async function waitForApproval(
@@ -66,7 +64,7 @@ async function waitForApproval(
 
 /** Shuts a node down and boots it again, except for its OSD. */
 async function reboot(
-  { lab, ceph, release, exporters }: Cluster,
+  { lab, ceph, exporters }: Cluster,
   nodeid: number,
 ): Promise<void> {
   const node = lab.node(nodeid);
@@ -78,7 +76,7 @@ async function reboot(
   await node.start();
   ceph.startMonitor(nodeid);
   const options = createOptionsWithStateDir(lab, nodeid);
-  exporters[nodeid - 1] = new Exporter(lab, nodeid, options, [], release);
+  exporters[nodeid - 1] = new Exporter(lab, nodeid, options);
   log(`${node.name} has booted`);
 }
 
@@ -145,44 +143,17 @@ async function verifyRefusals(cluster: Cluster): Promise<void> {
   ceph.signal('osd.3', 'SIGCONT');
 }
 
-async function run(release: Release): Promise<void> {
-  buildRelease(release);
-  const lab = await Lab.up({ nodes: 3 });
-  try {
-    const ceph = await LabCeph.up(lab);
-    const releases = lab.nodes.map(() => release);
-    const exporters = await Exporter.startOnAllNodes(
-      lab,
-      createOptionsWithStateDir,
-      releases,
-    );
-    const cluster = { lab, ceph, release, exporters };
-    const result = await rebootAllNodes(cluster);
-    log(`${release}: ${JSON.stringify(result)}`);
-    if (release === 'current') {
-      assert.equal(result.unavailableGroups, 0, 'placement groups became inactive');
-      assert(
-        result.longestInactiveSeconds < MAX_PEERING_SECONDS,
-        'peering took too long',
-      );
-      await verifyUnprivilegedDetection(cluster);
-      await verifyRefusals(cluster);
-    } else {
-      assert(result.unavailableGroups > 0, 'the test passes without the Ceph check');
-    }
-  } finally {
-    await lab.down();
-  }
-}
-
-const [selected] = process.argv.slice(2);
-if (selected === undefined) {
-  await run('current');
-  await run('0.6.0');
-} else {
-  assert(
-    selected === 'current' || selected === '0.6.0',
-    'Usage: ceph.ts [current|0.6.0]',
-  );
-  await run(selected);
+const lab = await Lab.up({ nodes: 3 });
+try {
+  const ceph = await LabCeph.up(lab);
+  const exporters = await Exporter.startOnAllNodes(lab, createOptionsWithStateDir);
+  const cluster = { lab, ceph, exporters };
+  const result = await rebootAllNodes(cluster);
+  log(JSON.stringify(result));
+  assert.equal(result.unavailableGroups, 0, 'placement groups became inactive');
+  assert(result.longestInactiveSeconds < MAX_PEERING_SECONDS, 'peering took too long');
+  await verifyUnprivilegedDetection(cluster);
+  await verifyRefusals(cluster);
+} finally {
+  await lab.down();
 }

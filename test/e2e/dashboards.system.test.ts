@@ -90,7 +90,7 @@ test('a problem is one row with its start, cause and next step, however many nod
   const missing = (node: string) => ({
     cluster: 'lab',
     about: node,
-    problem: 'is missing',
+    problem: 'CorosyncNodeMissing',
     severity: 'warning',
   });
   const identity = (node: string) => ({
@@ -146,14 +146,11 @@ test('a problem is one row with its start, cause and next step, however many nod
       state: 'pending',
       instance,
     }),
-    // Only an exporter of 0.6.0 reports this one.
+    // In a mass failure, a check has no texts.
+    series('corosync_health_check', { ...health('node5', 'pending'), instance }),
     series('corosync_exporter_problem', { ...missing('node5'), instance }),
-    // A current exporter leaves this one to another node, which no longer reports it.
+    // An exporter leaves this one to another node, which no longer reports it.
     series('corosync_exporter_problem', { ...missing('node6'), instance: 'node2' }),
-    series('corosync_exporter_collector_success', {
-      cluster: 'lab',
-      instance: 'node2',
-    }),
     series('ALERTS_FOR_STATE', split, 540),
     series('ALERTS', { ...split, alertstate: 'firing' }),
     series('ALERTS_FOR_STATE', { ...split, alertname: 'CorosyncQuorumLost' }, 700),
@@ -191,13 +188,13 @@ test('a problem is one row with its start, cause and next step, however many nod
       value: 0,
     },
     {
-      ...missing('node5'),
-      summary: 'node5 is missing',
+      ...health('node5', 'pending'),
+      summary: 'CorosyncNodeMissing node5',
       command: 'corosync-exporter check --now',
       instance,
       severity: 'pending',
       state: 'pending',
-      order: 'pending warning 2 lab node5 is missing',
+      order: 'pending warning 1 lab CorosyncNodeMissing node5',
       value: 0,
     },
   ];

@@ -102,7 +102,6 @@ describe.each(oldestAndNewest)('the web server on Node.js %s', (version) => {
       '/metrics',
       '/',
       '/http_sd',
-      '/api/v1/state',
       '/api/v1/status',
       '/api/v1/history',
       '/docs/alerts',

@@ -4,7 +4,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { listReleasesSince } from '../support/releases.ts';
+import { LATEST_RELEASE, PAST_RELEASES } from '../support/releases.ts';
 import { testAddressChange } from './packages/address-change.ts';
 import { testAnsibleRole } from './packages/ansible-role.ts';
 import { testBugReport } from './packages/bug-report.ts';
@@ -13,7 +13,6 @@ import { testDeb } from './packages/deb.ts';
 import { testFailedStarts } from './packages/failed-starts.ts';
 import { testHelperRestarts } from './packages/helper-restarts.ts';
 import { testImage } from './packages/image.ts';
-import { testMixedVersions } from './packages/mixed-versions.ts';
 import { testNpmPackage } from './packages/npm.ts';
 import { testRollingUpgrade } from './packages/rolling-upgrade.ts';
 import { testRpm } from './packages/rpm.ts';
@@ -25,10 +24,7 @@ type Part = () => Promise<void>;
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 
-// Releases before 0.4.0 do not save the event history, which a rolling upgrade must keep.
-// Instead of an upgrade from 0.4.0, test/history/store.test.ts reads its history file. The
-// parts mixed-versions and deb-bookworm cover the peer reports and the package of 0.1.0.
-const upgradeParts = listReleasesSince('0.5.0').flatMap((release) =>
+const upgradeParts = PAST_RELEASES.flatMap((release) =>
   (['bookworm', 'trixie'] as const).map((suite): [string, Part] => [
     `upgrade-${release}-${suite}`,
     () => testRollingUpgrade(suite, release),
@@ -37,9 +33,8 @@ const upgradeParts = listReleasesSince('0.5.0').flatMap((release) =>
 
 const parts: Readonly<Record<string, Part>> = {
   npm: testNpmPackage,
-  'mixed-versions': () => testMixedVersions('0.1.0'),
-  'deb-bookworm': () => testDeb('bookworm', 'minimal', '0.1.0'),
-  'deb-trixie': () => testDeb('trixie', 'full', '0.6.0'),
+  'deb-bookworm': () => testDeb('bookworm', 'minimal', LATEST_RELEASE),
+  'deb-trixie': () => testDeb('trixie', 'full', LATEST_RELEASE),
   'dnf-bookworm': () => testRpm('bookworm', 'dnf'),
   'dnf-trixie': () => testRpm('trixie', 'dnf'),
   'zypper-bookworm': () => testRpm('bookworm', 'zypper'),

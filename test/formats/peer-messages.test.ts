@@ -1,27 +1,21 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { serializePeerReportsV1 } from '../../exporter/compat/state-v1/state.ts';
-import { encodeUnpacedReport } from '../../exporter/compat/unpaced-report.ts';
 import {
-  appendSendTimeToReport,
-  decodeHistoryMessage,
-  decodePeerReport,
-  decodePredictionMessage,
-  decodeRebootLockMessage,
-  encodeHistoryMessage,
-  encodePeerReport,
-  encodePredictionMessage,
-  encodeRebootLockMessage,
-  MAX_PEER_REPORT_BYTES,
-  type RebootLockMessage,
-  splitSendTimeFromReport,
+  decodeLockGroupMessage,
+  encodeLockGroupMessage,
+  type LockGroupMessage,
+} from '../../exporter/formats/lock-messages.ts';
+import {
+  appendSendTime,
+  decodePeerGroupMessage,
+  encodePeerGroupMessage,
+  splitSendTime,
 } from '../../exporter/formats/peer-messages.ts';
-import {
-  LOCAL_CAPABILITIES,
-  type NodeReportSharedWithPeers,
-} from '../../exporter/model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
+import { readOutputs } from '../contracts/golden/recordings.ts';
 import { scaleRuns } from '../support/quick-run.ts';
+import { LATEST_RELEASE } from '../support/releases.ts';
 
 const SEEDED = { seed: 1, numRuns: scaleRuns(500) };
 
@@ -40,14 +34,14 @@ const pauseEvent = fc.record({
   seconds: fc.nat(),
 });
 const membershipRecord = fc.record({
-  ring: fc.nat(),
-  former: nodeId,
+  position: fc.nat(),
+  representative: nodeId,
   members: fc.array(nodeId),
   quorate: fc.boolean(),
-  by: nodeId,
-  boot: text,
-  from: fc.nat(),
-  lasted: fc.nat(),
+  nodeId,
+  bootId: text,
+  startedAt: fc.nat(),
+  durationMs: fc.nat(),
 });
 const failoverBlocker = fc.record<FailoverBlocker>({
   resources: texts,
@@ -66,13 +60,33 @@ const peerReport = fc.record<NodeReportSharedWithPeers>({
   knownKeysHash: optional(fc.nat()),
   isStateDirWritable: optional(fc.boolean()),
   pendingChanges: optional(texts),
-  news: optional(fc.array(pauseEvent)),
-  stays: optional(fc.array(membershipRecord, { maxLength: 3 })),
   boot: optional(text),
-  isPaced: optional(fc.boolean()),
   clockSteps: optional(fc.nat()),
 });
-const lockMessage: fc.Arbitrary<RebootLockMessage> = fc.oneof(
+const peerMessage = fc.oneof(
+  fc.record({
+    kind: fc.constant('report' as const),
+    report: peerReport,
+    predictionId: optional(text),
+  }),
+  fc.record({
+    kind: fc.constant('prediction' as const),
+    prediction: fc.record({
+      blockedResources: optional(texts),
+      failoverBlockers: optional(fc.array(failoverBlocker)),
+    }),
+  }),
+  fc.record({
+    kind: fc.constant('history' as const),
+    history: fc.record({
+      events: fc.array(pauseEvent),
+      records: fc.array(membershipRecord, { maxLength: 3 }),
+      bootId: optional(text),
+      clockSteps: optional(fc.nat()),
+    }),
+  }),
+);
+const lockMessage: fc.Arbitrary<LockGroupMessage> = fc.oneof(
   fc.record({ kind: fc.constant('request' as const), requestId: text, nodeId }),
   fc.record({
     kind: fc.constant('reply' as const),
@@ -88,71 +102,59 @@ const objectWithKeys = (keys: readonly string[]) =>
     maxKeys: 2,
   });
 
-test('every peer report survives encoding and decoding', () => {
+test('every message of the report group survives encoding and decoding', () => {
   fc.assert(
-    fc.property(peerReport, (report) => {
-      const hasRecords = report.stays && true;
-      expect(decodePeerReport(encodePeerReport(report) ?? '')).toEqual({
-        ...report,
-        keepsMembershipRecords: hasRecords,
-        answersLockRequests: hasRecords,
-        provesReboots: report.isPaced,
-      });
+    fc.property(peerMessage, (message) => {
+      expect(decodePeerGroupMessage(encodePeerGroupMessage(message))).toEqual(message);
     }),
     SEEDED,
   );
 });
 
-test('a prediction and a history message survive encoding, and are no reports', () => {
+test('the send time can be split off a message again', () => {
   fc.assert(
-    fc.property(peerReport, (report) => {
-      const {
-        blockedResources,
-        failoverBlockers,
-        stays = [],
-        news,
-        boot,
-        clockSteps,
-      } = report;
-      const [prediction, history] = [
-        encodePredictionMessage(report),
-        encodeHistoryMessage(report),
-      ];
-      expect(decodePredictionMessage(prediction)).toEqual({
-        blockedResources,
-        failoverBlockers,
-      });
-      expect(decodeHistoryMessage(history)).toEqual({ stays, news, boot, clockSteps });
-      expect([prediction, history].map(decodePeerReport)).toEqual([
-        undefined,
-        undefined,
-      ]);
+    fc.property(peerMessage, fc.nat(), (message, sentAtMs) => {
+      const content = encodePeerGroupMessage(message);
+      const sent = appendSendTime(content, sentAtMs);
+      expect(splitSendTime(sent)).toEqual({ content, sentAtMs });
+      expect(JSON.parse(sent).clock).toBe(sentAtMs);
     }),
     SEEDED,
   );
 });
 
-test('the send time can be split off a report again', () => {
-  fc.assert(
-    fc.property(peerReport, fc.nat(), (report, now) => {
-      const content = encodePeerReport(report) ?? '';
-      const message = appendSendTimeToReport(content, now);
-      const sentAtMs = now;
-      expect(splitSendTimeFromReport(message)).toEqual({ content, sentAtMs });
-      expect(JSON.parse(message).clock).toBe(sentAtMs);
-    }),
-    SEEDED,
+test('every message that the latest release has sent is encoded again with the same bytes', () => {
+  const outputs = Object.values(readOutputs(LATEST_RELEASE));
+  const contents = outputs
+    .flatMap(({ report, historyMessages }) => [report ?? [], historyMessages].flat())
+    .map((sent) => splitSendTime(sent).content);
+  expect(contents.length).toBeGreaterThan(100);
+  for (const content of contents)
+    expect(encodePeerGroupMessage(decodePeerGroupMessage(content))).toBe(content);
+  // The keys of a verdict have no fixed order.
+  const lockMessages = outputs
+    .flatMap((each) => each.lockMessages)
+    .filter((sent) => !sent.startsWith('{"verdict"'));
+  for (const sent of lockMessages)
+    expect(encodeLockGroupMessage(decodeLockGroupMessage(sent))).toBe(sent);
+});
+
+test('even the smallest report has the keys without which a peer would not wait for its reply to a lock request', () => {
+  expect(encodePeerGroupMessage({ kind: 'report', report: { quorate: true } })).toBe(
+    '{"quorate":true,"stays":[],"dryRun":true,"paced":true}',
   );
 });
 
 test('a report with values of any type is rejected, or decodes to a valid report', () => {
-  const keys =
-    'quorate down notReady losses age hash canWrite unread news stays clock boot';
+  const keys = 'quorate down notReady losses age hash canWrite unread steps ahead boot';
   let accepted = 0;
   fc.assert(
     fc.property(objectWithKeys(keys.split(' ')), (values) => {
-      const report = decodePeerReport(JSON.stringify({ quorate: true, ...values }));
-      if (report === undefined) return;
+      const message = decodePeerGroupMessage(
+        JSON.stringify({ quorate: true, ...values }),
+      );
+      if (message?.kind !== 'report') return;
+      const { report } = message;
       accepted += 1;
       expect(report.quorate).toBeTypeOf('boolean');
       for (const name of [
@@ -162,7 +164,7 @@ test('a report with values of any type is rejected, or decodes to a valid report
         expect(name).toBeTypeOf('string');
       for (const links of Object.values(report.downLinks ?? {}))
         expect(links.every(Number.isInteger)).toBe(true);
-      expect(decodePeerReport(encodePeerReport(report) ?? '')).toBeDefined();
+      expect(decodePeerGroupMessage(encodePeerGroupMessage(message))).toBeDefined();
     }),
     SEEDED,
   );
@@ -173,63 +175,8 @@ test('a report with values of any type is rejected, or decodes to a valid report
 test('arbitrary text is neither a report nor a lock message', () => {
   fc.assert(
     fc.property(fc.oneof(text, fc.json()), (message) => {
-      expect(decodePeerReport(message)).toBeUndefined();
-      expect(decodeRebootLockMessage(message)).toBeUndefined();
-    }),
-    SEEDED,
-  );
-});
-
-test('an oversized report drops its blockers, then its resources, then its pending changes', () => {
-  const large = 'x'.repeat(MAX_PEER_REPORT_BYTES);
-  const encodeWithLarge = (part: 'none' | 'blocker' | 'resource' | 'drift') => {
-    const pick = (name: string) => (part === name ? large : 'small');
-    const report: NodeReportSharedWithPeers = {
-      quorate: true,
-      failoverBlockers: [{ resources: [], cause: pick('blocker'), command: '' }],
-      blockedResources: [pick('resource')],
-      pendingChanges: [pick('drift')],
-      stays: [],
-    };
-    const message = encodeUnpacedReport(report, undefined, {});
-    return Object.keys(JSON.parse(message)).join(' ');
-  };
-  expect(encodeWithLarge('none')).toBe('quorate notReady losses stays unread');
-  expect(encodeWithLarge('blocker')).toBe('quorate notReady stays unread');
-  expect(encodeWithLarge('resource')).toBe('quorate stays unread');
-  expect(encodeWithLarge('drift')).toBe('quorate stays');
-});
-
-test.each([
-  ['0.5.0', '{"quorate":true}', ''],
-  [
-    '0.6.0',
-    '{"quorate":true,"stays":[]}',
-    'keepsMembershipRecords answersLockRequests',
-  ],
-  [
-    '0.7.0',
-    '{"quorate":true,"stays":[],"dryRun":true}',
-    'keepsMembershipRecords answersLockRequests answersDryRun checksCeph',
-  ],
-  [
-    'this release',
-    encodePeerReport({ quorate: true, ...LOCAL_CAPABILITIES }),
-    Object.keys(LOCAL_CAPABILITIES).join(' '),
-  ],
-])('a report of %s shows the capabilities of its sender', (_, message, expected) => {
-  const report = Object(decodePeerReport(message));
-  const capabilities = Object.keys(LOCAL_CAPABILITIES).filter((name) => report[name]);
-  expect(capabilities.join(' ')).toBe(expected);
-});
-
-test('/api/v1/state shows each report as it was sent, without the membership records', () => {
-  fc.assert(
-    fc.property(peerReport, (report) => {
-      const { stays, paced, steps, knownHash, ...sent } = JSON.parse(
-        encodePeerReport(report) ?? '',
-      );
-      expect(serializePeerReportsV1({ 2: report })).toEqual({ 2: sent });
+      expect(decodePeerGroupMessage(message)).toBeUndefined();
+      expect(decodeLockGroupMessage(message)).toBeUndefined();
     }),
     SEEDED,
   );
@@ -238,9 +185,7 @@ test('/api/v1/state shows each report as it was sent, without the membership rec
 test('every lock message survives encoding and decoding', () => {
   fc.assert(
     fc.property(lockMessage, (message) => {
-      expect(decodeRebootLockMessage(encodeRebootLockMessage(message))).toEqual(
-        message,
-      );
+      expect(decodeLockGroupMessage(encodeLockGroupMessage(message))).toEqual(message);
     }),
     SEEDED,
   );
@@ -249,20 +194,18 @@ test('every lock message survives encoding and decoding', () => {
 test('a lock message with values of any type is rejected, or decodes to a valid message', () => {
   fc.assert(
     fc.property(objectWithKeys(['question', 'reboot', 'reason', 'over']), (values) => {
-      const message = decodeRebootLockMessage(
+      const message = decodeLockGroupMessage(
         JSON.stringify({ question: 'id', ...values }),
       );
       if (message === undefined) return;
       expect(message.requestId).toBeTypeOf('string');
-      expect(decodeRebootLockMessage(encodeRebootLockMessage(message))).toEqual(
-        message,
-      );
+      expect(decodeLockGroupMessage(encodeLockGroupMessage(message))).toEqual(message);
     }),
     SEEDED,
   );
 });
 
-test.each<[RebootLockMessage, string]>([
+test.each<[LockGroupMessage, string]>([
   [{ kind: 'request', requestId: 'a', nodeId: 2 }, '{"question":"a","reboot":2}'],
   [
     { kind: 'reply', requestId: 'a', refusal: undefined },
@@ -273,6 +216,6 @@ test.each<[RebootLockMessage, string]>([
     '{"question":"a","reason":"No."}',
   ],
   [{ kind: 'release', requestId: 'a' }, '{"question":"a","over":true}'],
-])('the lock message %j has the encoding of version 0.6.0', (message, encoded) => {
-  expect(encodeRebootLockMessage(message)).toBe(encoded);
+])('the lock message %j has its released encoding', (message, encoded) => {
+  expect(encodeLockGroupMessage(message)).toBe(encoded);
 });

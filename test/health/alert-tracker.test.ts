@@ -40,7 +40,6 @@ const check: CheckDefinition = {
   labels: ['resource'],
   summary: '{resource} is down',
   impact: 'Clients cannot use it.',
-  legacy: ['{resource}', 'is down'],
 };
 const down = createProblem(check, { resource: 'web' }, { command: 'true' });
 
@@ -350,7 +349,7 @@ describe('after a restart of the exporter', () => {
     '{}',
     '[1]',
     '[[null, 500]]',
-    '[[{"about":"web","what":"is down"}, "x"]]',
+    '[{"check":"Down","labels":{"resource":"web"},"activeSeconds":"x"}]',
   ])('a damaged timer file is ignored: %s', (text) => {
     vi.spyOn(log, 'warn').mockReturnValue();
     const directory = mkdtempSync(join(tempDir, 'timers-'));
@@ -359,7 +358,7 @@ describe('after a restart of the exporter', () => {
   });
 
   test.each([
-    ['cut off', '[[{"about":"a","wh'],
+    ['cut off', '[{"check":"a","la'],
     ['too large', `[${' '.repeat(8 * 2 ** 20)}]`],
   ])('a timer file that is %s is set aside', (_, text) => {
     vi.spyOn(log, 'warn').mockReturnValue();
@@ -369,13 +368,24 @@ describe('after a restart of the exporter', () => {
     expect(readdirSync(directory)).toEqual(['problems.damaged']);
   });
 
+  test('the timers of 1.5.0 start again, and their file does not count as damaged', () => {
+    const warn = vi.spyOn(log, 'warn').mockClear();
+    const directory = mkdtempSync(join(tempDir, 'timers-'));
+    writeFileSync(
+      join(directory, 'problems'),
+      '[[{"about":"web","what":"is down"},500]]',
+    );
+    expect(run(restart(directory), down, 10)).toEqual(['pending']);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
   test('any JSON array yields only well-formed timers', () => {
     const yieldsNumbers = (problem: unknown, age: unknown) =>
       parseAlertTimerFile(
         JSON.stringify([
           problem,
           [problem, age],
-          [{ about: 'a', what: 'b', patience: problem }, age],
+          { check: 'a', labels: problem, forSeconds: problem, activeSeconds: age },
         ]),
       ).every(({ activeSeconds, forSeconds }) =>
         Number.isFinite(activeSeconds + 0 * forSeconds),

@@ -15,8 +15,8 @@ test('each check and variant is declared once, and none has the name of a Promet
 });
 
 test('texts use only the labels of their check', () => {
-  for (const { id, labels, summary, impact, legacy } of allChecks)
-    fillTemplate(`${summary} ${impact} ${legacy?.[0]}`, (name) => {
+  for (const { id, labels, summary, impact } of allChecks)
+    fillTemplate(`${summary} ${impact}`, (name) => {
       expect(labels, id).toContain(name);
       return '';
     });

@@ -4,7 +4,6 @@ import {
   PacemakerResourceStarting,
 } from '../../exporter/collectors/pacemaker/checks/services.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
-import { parseLegacyOverrideKey } from '../../exporter/compat/phrases.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { exporterCheckInputs } from '../../exporter/health/check-inputs.ts';
@@ -42,8 +41,6 @@ const byId = (
   selector: { checkId, subject },
   forSeconds,
 });
-const byPhrase = (key: string, forSeconds: number): AlertDelayOverride[] =>
-  parseLegacyOverrideKey(key).map((selector) => ({ key, selector, forSeconds }));
 
 /** A cluster in which vip runs on node1 and cannot fail over. */
 const buildBannedVip = (options = {}) =>
@@ -112,8 +109,6 @@ describe('overrides', () => {
     for (const other of ['node2', '3'])
       expect(getDelay(byId('CorosyncNodeMissing', 2, other))).toBe(300);
     expect([getDelay(general, specific), getDelay(specific, general)]).toEqual([2, 2]);
-    expect(getDelay(...byPhrase('is missing', 3), general)).toBe(1);
-    expect(getDelay(general, ...byPhrase('node2 and node3 are missing', 4))).toBe(4);
   });
 
   test('a delay turns a note into a warning, once it has elapsed', () => {
@@ -144,31 +139,6 @@ describe('overrides', () => {
     evaluateChecks(buildBannedVip({ settings: { overrides }, ...options }))
       .problems.filter(({ check }) => check.id === 'CorosyncExporterUnusedOverride')
       .map(({ labels }) => labels.setting);
-
-  test.each([
-    'Node3 is missing',
-    'node3.example.org is missing',
-    'Quorate, but vIp cannot fail over',
-    'Quorate, but vip cannot fail over',
-    'node1, node2 and 2 others are missing',
-    'Link 0 of node9 is down',
-    'Corosync on node9 does not answer',
-  ])('a phrase with a name that does not exist is reported: %s', (key) => {
-    expect(listUnused(byPhrase(key, 60))).toEqual([key]);
-  });
-
-  test.each([
-    'is missing',
-    'node2 and node3 are missing',
-    'vip cannot fail over',
-    'vip on node2 keeps failing',
-    'Link 0 between node1 and node2 is down',
-    'Pacemaker does not fence',
-    'Pacemaker is not watched',
-    'Corosync on node1 does not answer',
-  ])('a phrase with existing names is accepted: %s', (key) => {
-    expect(listUnused(byPhrase(key, 60))).toEqual([]);
-  });
 
   test('an existing name that the check cannot have is reported', () => {
     const pacemaker = buildPacemaker([

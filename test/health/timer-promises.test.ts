@@ -15,12 +15,10 @@ import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // Each write ends before the next read, and has the time of the fake clock.
-vi.mock('node:fs/promises', async (importOriginal) => {
-  const { renameSync, utimesSync, writeFileSync } = await import('node:fs');
+vi.mock('../../exporter/util/replace-file.ts', async () => {
+  const { utimesSync, writeFileSync } = await import('node:fs');
   return {
-    ...(await importOriginal<object>()),
-    rename: async (from: string, to: string) => renameSync(from, to),
-    async writeFile(file: string, text: string) {
+    async replaceFile(file: string, text: string) {
       writeFileSync(file, text);
       utimesSync(file, new Date(), new Date());
     },

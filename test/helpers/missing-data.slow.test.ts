@@ -16,7 +16,7 @@ interface Output {
   readonly text: string;
 }
 
-cpSync('test/helpers/released-0.6.0', tempDir, { recursive: true });
+cpSync('test/helpers/released-output', tempDir, { recursive: true });
 writeFileSync(join(tempDir, 'drbdsetup'), '#!/bin/sh\ncat "drbdsetup-$1"\n', {
   mode: 0o755,
 });

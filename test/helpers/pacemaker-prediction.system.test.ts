@@ -160,13 +160,7 @@ test.each([
     `<node_state id="1" uname="node1" ${nodeState}>`,
   );
   const { inBackground } = await predict(cib);
-  expect(inBackground).toContain('<reboot node="node1" complete="false" />');
   expect(inBackground).toContain('<proof node="node1" state="busy" />');
-});
-
-test('an exporter of version 0.7.0 is told of a risk while the simulation is deferred', async () => {
-  const { inBackground } = await predict(buildLargeCib({ resourceCount: 150 }));
-  expect(inBackground).toMatch(/<reboot node="node1" complete="false"><uncertain /);
 });
 
 test.each([

@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { tempDir } from '../support/temp-dir.ts';
 
-// The files named "expected" were written by the helpers of release 0.6.0. Never record
+// The files named "expected" were written by the helpers of release 1.5.0. Never record
 // them again from the current code: a helper and an exporter can differ in version.
-const DATA_DIRECTORY = resolve('test/helpers/released-0.6.0');
+const DATA_DIRECTORY = resolve('test/helpers/released-output');
 
 /** Runs one iteration of a helper, at a fixed time. */
 const RUN_ONCE = `import runpy, sys, time
@@ -33,12 +33,12 @@ function runOnce(name: 'drbd' | 'proxmox', cwd: string, ...args: string[]): stri
 }
 
 test.each(['8.4', '9'])(
-  'drbd-status writes the same bytes as release 0.6.0 for DRBD %s',
+  'drbd-status writes the same bytes as the release for DRBD %s, without its lines "since"',
   (version) => {
     const directory = join(DATA_DIRECTORY, `drbd-${version}`);
     const stateFile = join(tempDir, `state-${version}`);
     expect(runOnce('drbd', directory, stateFile, 'proc-drbd')).toBe(
-      readFileSync(join(directory, 'expected'), 'utf8'),
+      readFileSync(join(directory, 'expected'), 'utf8').replace(/^since .*\n/gm, ''),
     );
     expect(readFileSync(stateFile, 'utf8')).toBe(
       readFileSync(join(directory, 'expected-state'), 'utf8'),
@@ -46,10 +46,8 @@ test.each(['8.4', '9'])(
   },
 );
 
-test('proxmox-status writes the same bytes as release 0.6.0, and two more sections', () => {
+test('proxmox-status writes the same bytes as the release', () => {
   const directory = join(DATA_DIRECTORY, 'proxmox');
   const output = runOnce('proxmox', directory, 'pve', 'replication-state');
-  expect(output.replace(/^==> (disks|silent)\n[^=]*/gm, '')).toBe(
-    readFileSync(join(directory, 'expected'), 'utf8'),
-  );
+  expect(output).toBe(readFileSync(join(directory, 'expected'), 'utf8'));
 });

@@ -5,9 +5,9 @@ import { expect, test } from 'vitest';
 import { isPacemaker20 } from '../lab/pacemaker-release.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-// The files named "expected-*" were written by pacemaker-status 0.6.0, with Pacemaker
+// The files named "expected-*" were written by pacemaker-status 1.5.0, with Pacemaker
 // 2.1.5 and Python 3.11. Never record them again from the current code.
-const cwd = resolve('test/helpers/released-0.6.0/pacemaker');
+const cwd = resolve('test/helpers/released-output/pacemaker');
 const env = { ...process.env, CIB_file: 'cib.xml', CIB_shadow_dir: tempDir };
 const script = resolve('test/helpers/run_pacemaker_step.py');
 
@@ -19,6 +19,6 @@ test.skipIf(isPacemaker20).each([
   ['configuration.xml', () => runStep('configuration')],
   ['reasons.xml', () => runStep('explain') + runStep('stops', 'node1')],
   ['losses.xml', () => runStep('explain', 'node1')],
-])('pacemaker-status produces the same %s as release 0.6.0', (name, produce) => {
+])('pacemaker-status produces the same %s as the release', (name, produce) => {
   expect(produce()).toBe(readFileSync(join(cwd, `expected-${name}`), 'utf8'));
 });

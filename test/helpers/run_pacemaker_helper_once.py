@@ -2,7 +2,7 @@
 
     run_pacemaker_helper_once.py HELPER status|prediction|request
 
-The working directory is the helper's private directory. HELPER can also be that of release 0.6.0.
+The working directory is the helper's private directory.
 """
 import json
 import os
@@ -16,7 +16,6 @@ os.nice = lambda increment: 0
 run_with_timeout = subprocess.run
 subprocess.run = lambda *args, timeout=None, **options: run_with_timeout(*args, **options)
 helper = runpy.run_path(sys.argv[1])
-is_legacy = 'StatusPublisher' not in helper
 GENERATION = b'<!-- 1 -->\n'
 SECTIONS = 'summary,options,nodes,resources,attributes,bans,tickets,failures,times,failcounts,operations'
 
@@ -30,7 +29,7 @@ def publish_status():
     report = subprocess.check_output(['crm_mon', '--output-as=xml', '--inactive', '--exclude=all', f'--include={SECTIONS}'])
     configuration = subprocess.check_output(['cibadmin', '--query', '--scope=configuration'])
     write('status.xml', report + GENERATION)
-    write('configuration.xml', helper['clean' if is_legacy else 'redact_configuration'](configuration))
+    write('configuration.xml', helper['redact_configuration'](configuration))
     for name in ('reasons.xml', 'losses.xml'):
         write(name, GENERATION)
 
@@ -51,14 +50,7 @@ def answer_request():
 
 
 def publish_prediction():
-    if is_legacy:
-        report = read_report()
-        cib, node = subprocess.check_output(['cibadmin', '--query']), os.environ['LOCAL_NODE']
-        now, failure = helper['Search'](report, cib, set()), helper['Search'](report, cib, set(), node)
-        write('reasons.xml', helper['in_lines']([*now.explain(), *failure.stops()]) + GENERATION)
-        write('losses.xml', helper['in_lines'](failure.explain()) + GENERATION)
-    else:
-        helper['publish_prediction_within_limits'](read_status())
+    helper['publish_prediction_within_limits'](read_status())
 
 
 {'status': publish_status, 'prediction': publish_prediction, 'request': answer_request}[sys.argv[2]]()

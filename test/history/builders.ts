@@ -1,11 +1,10 @@
-import { serializePeerHistory } from '../../exporter/formats/history-message.ts';
 import type { EventHistory } from '../../exporter/history/history.ts';
-import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
 import type { MembershipChange } from '../../exporter/history/recording/membership-log.ts';
+import type { MembershipRecord } from '../../exporter/model/membership-record.ts';
 import type {
   ReceivedPeerHistory,
-  WirePeerHistory,
-} from '../../exporter/model/history-sync.ts';
+  SharedHistory,
+} from '../../exporter/model/shared-history.ts';
 
 /** Builds a quorate membership that the local node enters now. */
 export const buildEntry = (
@@ -37,17 +36,19 @@ export const buildPeerRecord = (
 });
 
 /** Builds a peer message that contains only membership records. */
-export const buildSync = (records: readonly MembershipRecord[]): WirePeerHistory =>
-  serializePeerHistory({ events: [], records, bootId: undefined });
+export const buildSync = (records: readonly MembershipRecord[]): SharedHistory => ({
+  events: [],
+  records,
+});
 
 /** Passes one message of each peer to a history, and returns what that history then shares. */
 export function exchange(
   history: EventHistory,
   messages: Readonly<Record<number, ReceivedPeerHistory>> = {},
   now = 0,
-): WirePeerHistory {
+): SharedHistory {
   for (const [nodeId, message] of Object.entries(messages))
     history.receive(Number(nodeId), message, now);
   history.reportDerivedEvents();
-  return history.getSharedHistory(Object.values(messages).some(({ stays }) => !stays));
+  return history.getSharedHistory();
 }

@@ -1,8 +1,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { FormerNodeDetector } from '../../exporter/corosync/former-nodes.ts';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
-import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
-import { journalBootId } from '../../exporter/history/clock.ts';
+import { journalBootId } from '../../exporter/history/clocks/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
@@ -78,7 +77,7 @@ class Machine {
   }
 
   get shared() {
-    return parsePeerHistory(this.history.getSharedHistory());
+    return this.history.getSharedHistory();
   }
 
   get departures() {
@@ -417,7 +416,7 @@ test('after a closing, quorum is gained once, and a ring without a new node list
 test('the clock of a removed node is not taken for that of its successor', () => {
   const machine = createUsedMachine();
   machine.enter(21, [1, 2], { departures: { 3: {} } });
-  const message = { ...buildSync([]), clock: Date.now() + 60_000 };
+  const message = { ...buildSync([]), sentAt: Date.now() + 60_000 };
   exchange(machine.history, { 2: message, 3: message }, Date.now());
   machine.configure('ab');
   expect(machine.history.clockLeads).toEqual({ 2: 60 });

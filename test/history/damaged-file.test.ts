@@ -91,7 +91,7 @@ test.each([
 test.each([
   ['a last line that was cut short', `${HEADER}${PAUSE}\n{"time":6,"ki`],
   ['lines of a later version', `${HEADER}\n{"time":6,"kind":"new"}\n{"new":1}${PAUSE}`],
-  ['format 1', readFileSync('test/history/released-0.5.0', 'utf8')],
+  ['format 1', readFileSync('test/contracts/stored-data/history-1-reboots', 'utf8')],
 ])('a file with %s is not damaged', async (_, text) => {
   expect(await load(text)).toMatchObject({ isSetAside: false, warnings: 0 });
 });

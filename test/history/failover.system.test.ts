@@ -1,7 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { describeEvent } from '../../exporter/model/event-text.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { Pacemaker } from '../lab/pacemaker.ts';
@@ -37,7 +36,7 @@ const readHistory = async (exporter: Exporter | undefined) =>
 
 const readEventTitles = async () =>
   (await readEvents(exporters[1] as Exporter))
-    .map((event) => describeEvent(event).join(' ').trim())
+    .map(({ text, detail = '' }) => `${text} ${detail}`.trim())
     .join('; ');
 async function runOnNode2(...commands: readonly string[]): Promise<void> {
   for (const command of commands)
@@ -69,10 +68,9 @@ test('a failover is listed in order, with the downtime of the service', async ()
   // How soon Corosync and the exporter notice a failure depends on the load of the machine, so
   // the downtime is compared with the times of the events, and those with the test's own.
   const events = await readEvents(exporter);
-  const failedAt = events.find(({ kind }) => kind === 'loss')?.time ?? Number.NaN;
-  const webEvents = events.filter(
-    (event) => 'resource' in event && event.resource !== 'ping',
-  );
+  const failedAt =
+    events.find(({ text }) => text === 'node1 left unexpectedly')?.time ?? Number.NaN;
+  const webEvents = events.filter(({ text }) => /^(vip|nginx) \w+ on /.test(text));
   const startedAt = Math.max(...webEvents.map(({ time }) => time));
   expect(failedAt).toBeGreaterThan(killedAt);
   // Pacemaker truncates the beginning of an operation to whole seconds.
@@ -82,7 +80,7 @@ test('a failover is listed in order, with the downtime of the service', async ()
   const seconds = (startedAt - failedAt) / 1000 + detectionSeconds;
   // The group may have moved to node1 when the test created its location constraint.
   const earlier = webEvents.filter(({ time }) => time < killedAt);
-  const hasMoved = earlier.some(({ kind }) => kind === 'stopped');
+  const hasMoved = earlier.some(({ text }) => text.includes(' stopped on '));
   const moveSeconds = hasMoved
     ? ((earlier.at(-1)?.time ?? 0) - (earlier[0]?.time ?? 0)) / 1000
     : 0;

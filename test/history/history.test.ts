@@ -5,7 +5,7 @@ import { logEvent } from '../../exporter/model/event-logging.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';
 import { HistoryDeliveries } from '../../exporter/peers/history-deliveries.ts';
 import { log } from '../../exporter/util/log.ts';
-import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
+import { buildEntry, exchange } from './builders.ts';
 
 const link = (time: number, id: number): ClusterEvent => {
   return {
@@ -79,37 +79,10 @@ test('peers get the duration of a ring that was noticed together with the curren
   history.setLocalNodeId(1);
   history.recordMembership({ ...buildEntry(8, [1]), startedAt });
   history.recordMembership({ ...buildEntry(12, [1, 2]), startedAt });
-  expect(history.getSharedHistory().stays).toMatchObject([
-    { ring: 12, lasted: 0 },
-    { ring: 8, lasted: expect.toSatisfy((ms) => ms > 14_000) },
+  expect(history.getSharedHistory().records).toMatchObject([
+    { position: 12, durationMs: 0 },
+    { position: 8, durationMs: expect.toSatisfy((ms) => ms > 14_000) },
   ]);
-});
-
-test('crashes are exchanged with an exporter of version 0.5.0 in both directions', () => {
-  const history = new EventHistory();
-  const titles = () => history.timeline.map((event) => describeEvent(event)[0]);
-  history.setLocalNodeId(1);
-  history.recordMembership(buildEntry(8, [1, 2, 3]));
-  const firstBoot = buildPeerRecord(2, 8, [1, 2, 3], 'a');
-  exchange(history, { 2: buildSync([firstBoot]) }, 0);
-  history.recordMembership(buildEntry(12, [1]));
-  expect(titles()).toEqual(['3 left unexpectedly', '2 left unexpectedly']);
-  history.recordMembership(buildEntry(16, [1, 2, 3]));
-  const secondBoot = buildPeerRecord(2, 16, [1, 2, 3], 'b');
-  exchange(history, { 2: buildSync([secondBoot]) }, 0);
-  const node = { id: 3, name: 'node3', boot: 'c' };
-  const time = Date.now() - 40_000;
-  const crash = { kind: 'loss', time, node, resources: [], died: true } as const;
-  const { news } = exchange(history, { 3: { news: [crash] } }, 0);
-  expect(titles()).toEqual([
-    '2 and 3 joined',
-    '3 crashed or lost power',
-    '2 crashed or lost power',
-  ]);
-  expect(exchange(history, {}, 0).news).toBeUndefined();
-  expect(news).toContainEqual(
-    expect.objectContaining({ id: 'loss a', kind: 'loss', died: true }),
-  );
 });
 
 test('a local loss of quorum is logged with a priority that makes journald flush', () => {
@@ -225,7 +198,8 @@ test('a node that has just joined does not claim an earlier fencing for its own 
 test("a witness sends its version of a fencing, although a later node's has been delivered", () => {
   const fencing = { time: 1, kind: 'fenced', node: '3', by: '2', clock: 'a' } as const;
   const seenIn = (ring: string) => ({
-    news: [{ ...fencing, seen: { ring, afterMs: 1 } }],
+    records: [],
+    events: [{ ...fencing, seen: { ring, afterMs: 1 } }],
   });
   const peers = new Map([[3, { boot: 'b' }]]);
   const deliveries = new HistoryDeliveries();

@@ -314,7 +314,7 @@ test('the failure of an unpromoted instance is no downtime', () => {
 
 test('a file of version 0.7.0 is read completely, and keeps its downtime', () => {
   // Written on a real cluster: a move, a failed monitor, and a crash with fencing.
-  const text = readFileSync('test/history/released-0.7.0', 'utf8');
+  const text = readFileSync('test/contracts/stored-data/history-2', 'utf8');
   const file = parseHistoryFile(text, '');
   expect(file.damagedLineCount).toBe(0);
   expect(1 + file.events.length + file.records.length).toBe(

@@ -5,10 +5,15 @@ import {
   HISTORY_FILE_NAME,
   parseHistoryFile,
 } from '../../exporter/formats/history-file.ts';
-import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
-import type { ClusterEvent } from '../../exporter/model/event.ts';
+import type { MembershipRecord } from '../../exporter/model/membership-record.ts';
 import type { Exporter } from '../lab/exporter.ts';
 import type { Lab } from '../lab/lab.ts';
+import {
+  type HistoryLine,
+  type ListedDeparture,
+  listDepartures,
+  listHistoryLines,
+} from '../support/history-lines.ts';
 
 /** Returns the contents of a node's history file. */
 export const readHistoryFile = (lab: Lab, nodeid: number): string =>
@@ -44,9 +49,17 @@ export async function waitUntilRingIsStored(
       .toEqual(members);
 }
 
-/** Returns the events that an exporter lists in /api/v1/state, oldest first. */
-export async function readEvents(exporter: Exporter): Promise<ClusterEvent[]> {
-  return JSON.parse((await exporter.scrape('/api/v1/state')).body).changes.reverse();
+/** Returns the lines of an exporter's history, oldest first. */
+export async function readEvents(exporter: Exporter): Promise<HistoryLine[]> {
+  return listHistoryLines((await exporter.scrape('/api/v1/history')).body);
+}
+
+/** Returns the departures in an exporter's history, oldest first. */
+export async function readDepartures(
+  exporter: Exporter,
+  allNodes: readonly string[] = ['node1', 'node2', 'node3'],
+): Promise<ListedDeparture[]> {
+  return listDepartures(await readEvents(exporter), allNodes);
 }
 
 /** Returns the titles of the incidents on an exporter's status page, newest first. */

@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { isNodeFailure } from '../../exporter/model/event.ts';
-import { describeEvent } from '../../exporter/model/event-text.ts';
 import {
   bootNodes,
   type ClusterStack,
@@ -11,8 +9,11 @@ import {
 import type { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { dropIncomingPackets } from '../lab/link-faults.ts';
+import { isFailure } from '../support/history-lines.ts';
 import {
+  readDepartures,
   readEvents,
+  readHistoryFile,
   readIncidentTitles,
   waitUntilRingIsStored,
 } from './lab-history.ts';
@@ -33,7 +34,7 @@ describe.runIf(process.env.LONG_SCENARIOS)(
     afterEach(() => lab?.down());
     const getExporter = (nodeid: number) => site.exporters[nodeid - 1] as Exporter;
     const readFailures = async (nodeid: number) =>
-      (await readEvents(getExporter(nodeid))).filter(isNodeFailure);
+      (await readDepartures(getExporter(nodeid))).filter(isFailure);
 
     test('an outage keeps its time and its worst fact, and one eight minutes later is another incident', async () => {
       lab.setLink(2, 1, 'down');
@@ -57,9 +58,7 @@ describe.runIf(process.env.LONG_SCENARIOS)(
       // node1 has sent its old link events, which must not be logged as new.
       const events = await readEvents(getExporter(2));
       expect(
-        events.some(
-          (event) => event.kind === 'links' && !event.connected && event.from?.id === 1,
-        ),
+        events.some(({ text }) => /^Link 1 (from|between) .*node1.* down$/.test(text)),
       ).toBe(true);
       expect(
         getExporter(2).logLines.filter((line) =>
@@ -94,15 +93,16 @@ describe.runIf(process.env.LONG_SCENARIOS)(
       await sleep(2_000);
       lab.setLink(3, 1, 'down');
       for (const id of [1, 3]) {
-        const readTimes = async () =>
-          (await readEvents(getExporter(id)))
-            .filter((event) => event.kind === 'links' && !event.connected)
-            .map(({ time }) => time);
-        await expect
-          .poll(async () => (await readTimes()).length)
-          .toBeGreaterThanOrEqual(3);
-        const times = await readTimes();
-        expect(Math.max(...times) - Math.min(...times)).toBeLessThan(10_000);
+        // The line of a link covers all of its reports that are less than 10 s apart.
+        const readLines = async () =>
+          (await readEvents(getExporter(id))).filter(({ text }) =>
+            /^Link 1 .* down$/.test(text),
+          );
+        for (const observer of ALL.filter((other) => other !== id))
+          await expect
+            .poll(() => readHistoryFile(lab, id))
+            .toMatch(new RegExp(`"kind":"links".*"from":\\{"id":${observer},`));
+        expect(await readLines()).toHaveLength(1);
       }
     });
 
@@ -123,9 +123,7 @@ describe.runIf(process.env.LONG_SCENARIOS)(
         await expect
           .poll(() => readIncidentTitles(getExporter(id)))
           .toEqual([expect.stringMatching(/^Quorum lost/)]);
-        expect(
-          (await readFailures(id)).map((event) => describeEvent(event)[0]),
-        ).toEqual([]);
+        expect(await readFailures(id)).toEqual([]);
       }
     });
 

@@ -18,6 +18,7 @@ import {
   isUp,
 } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import { LATEST_RELEASE } from '../support/releases.ts';
 import { readHistoryFile, waitUntilRingIsStored } from './lab-history.ts';
 
 // Cases in which it is easy to conclude more than was observed.
@@ -87,7 +88,10 @@ describe.runIf(process.env.LONG_SCENARIOS)(
   { timeout: 1_800_000 },
   () => {
     test('a node that boots while cut off is dated at its isolation, and adds no downtime', async () => {
-      await start({ pacemaker: true, releases: ['current', '0.8.0', 'current'] });
+      await start({
+        pacemaker: true,
+        releases: ['current', LATEST_RELEASE, 'current'],
+      });
       lab.partition([1, 2], [3]);
       await waitUntilRingIsStored(lab, [3], [3]);
       const isolatedAt = Date.now();
@@ -174,7 +178,7 @@ describe.runIf(process.env.LONG_SCENARIOS)(
     });
 
     test('a link that flaps for all nodes is one entry, also in a mixed cluster', async () => {
-      await start({ releases: ['current', '0.8.0', 'current'] });
+      await start({ releases: ['current', LATEST_RELEASE, 'current'] });
       const readAlerts = async (id: number) =>
         (await readIncidents(id))
           .flatMap(({ events }) => events)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bootId } from '../../exporter/history/clock.ts';
+import { bootId } from '../../exporter/history/clocks/clock.ts';
 import { reconstructRingsFromRecords } from '../../exporter/history/explaining/rings.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { buildPeerRecord } from './builders.ts';
@@ -14,10 +14,10 @@ test.each([
     const history = new EventHistory();
     history.setLocalNodeId(1);
     const now = Date.now();
-    const message = { clock: now + differenceMs, boot: 'b', clockSteps: 0 };
-    history.receive(2, { ...message, isPaced: true, clockLeads }, now);
-    const news = [{ kind: 'pause', seconds: 1, time: 100_000, clock: 'b' }] as const;
-    history.receive(2, { ...message, news }, now);
+    const message = { sentAt: now + differenceMs, bootId: 'b', clockSteps: 0 };
+    history.receiveClocks(2, { ...message, clockLeads }, now);
+    const events = [{ kind: 'pause', seconds: 1, time: 100_000, clock: 'b' }] as const;
+    history.receive(2, { ...message, events, records: [] }, now);
     expect(history.timeline).toMatchObject([{ time: 100_000 - offsetMs }]);
     expect(history.clockLeads).toEqual(offsetMs > 0 ? { 2: 25 } : undefined);
   },

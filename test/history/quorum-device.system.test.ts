@@ -31,11 +31,11 @@ test('quorum is lost when Corosync stops waiting for the device, and not when th
 
   qdevice.kill('SIGSTOP');
   await lab.node(2).stop();
-  const findTime = async (kind: string): Promise<number | undefined> =>
-    (await readEvents(exporter)).findLast((event) => event.kind === kind)?.time;
-  await expect.poll(() => findTime('quorum'), { interval: 1_000 }).toBeDefined();
+  const findTime = async (pattern: RegExp): Promise<number | undefined> =>
+    (await readEvents(exporter)).findLast(({ text }) => pattern.test(text))?.time;
+  await expect.poll(() => findTime(/^Quorum lost/), { interval: 1_000 }).toBeDefined();
   // On a busy machine, the exporter notices the departure late.
-  expect((await findTime('quorum')) - (await findTime('membership'))).toBeGreaterThan(
-    SYNC_TIMEOUT_MS / 3,
-  );
+  expect(
+    (await findTime(/^Quorum lost/)) - (await findTime(/stopped on node2|^node2 left/)),
+  ).toBeGreaterThan(SYNC_TIMEOUT_MS / 3);
 });

@@ -4,9 +4,9 @@ import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
 import { describeQuorumLoss } from '../../exporter/history/incidents/quorum-losses.ts';
 import { measureQuorumPeriods } from '../../exporter/history/incidents/quorum-periods.ts';
-import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
 import { MembershipLog } from '../../exporter/history/recording/membership-log.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
+import type { MembershipRecord } from '../../exporter/model/membership-record.ts';
 import type { Node } from '../../exporter/model/node.ts';
 import { buildEntry } from './builders.ts';
 

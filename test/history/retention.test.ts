@@ -74,9 +74,9 @@ slowTest.each([333, 3_000])(
         },
         { title: 'vm:1 failed on 1', entries: { length: 2 } },
       ]);
-    const { stays, news } = exchange(history, {}, 0);
-    expect(stays?.map(({ ring }) => ring)).toEqual([12, 8]);
-    expect(news?.map(({ kind }) => kind)).toContain('pause');
+    const { records, events } = exchange(history, {}, 0);
+    expect(records.map(({ position }) => position)).toEqual([12, 8]);
+    expect(events.map(({ kind }) => kind)).toContain('pause');
   },
 );
 

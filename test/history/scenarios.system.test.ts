@@ -1,12 +1,4 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { NodeDepartureKind } from '../../exporter/model/absence.ts';
-import {
-  getDepartedNode,
-  getDepartureKind,
-  isNodeDeparture,
-  isNodeFailure,
-} from '../../exporter/model/event.ts';
-import { describeEvent } from '../../exporter/model/event-text.ts';
 import {
   bootNodes,
   type ClusterStack,
@@ -16,6 +8,7 @@ import {
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import {
+  readDepartures,
   readEvents,
   readHistoryFile,
   readIncidentTitles,
@@ -38,7 +31,7 @@ afterEach(() => lab?.down());
 const getExporter = (nodeid: number) => site.exporters[nodeid - 1] as Exporter;
 /** Returns the titles of a node's events, oldest first. */
 const readEventTitles = async (nodeid: number) =>
-  (await readEvents(getExporter(nodeid))).map((event) => describeEvent(event)[0]);
+  (await readEvents(getExporter(nodeid))).map(({ text }) => text);
 const expectIncidentOnEveryPage = async (title: RegExp) => {
   for (const id of ALL)
     await expect
@@ -46,9 +39,7 @@ const expectIncidentOnEveryPage = async (title: RegExp) => {
       .toContainEqual(expect.stringMatching(title));
 };
 const readCrashes = async (nodeid: number) =>
-  (await readEvents(getExporter(nodeid)))
-    .filter(isNodeFailure)
-    .filter(({ died }) => died);
+  (await readDepartures(getExporter(nodeid))).filter(({ kind }) => kind === 'crashed');
 const failureAgeSeries = (id: number) =>
   `corosync_membership_node_loss_age_seconds{node_id="${id}",node="node${id}"}`;
 
@@ -68,21 +59,26 @@ test('a power failure of all nodes is reported on every node, also after an expo
     const { value } = await getExporter(nodeid).scrape();
     for (const id of ALL)
       expect(value(failureAgeSeries(id))).toBeLessThan((Date.now() - bootedAt) / 1000);
-    for (const { time, until } of await readCrashes(nodeid))
-      expect(time).toBeLessThan(until ?? 0);
+    const lastJoin = (await readEvents(getExporter(nodeid))).findLast(({ text }) =>
+      text.endsWith(' joined'),
+    );
+    for (const { time } of await readCrashes(nodeid))
+      expect(time).toBeLessThan(lastJoin?.time ?? 0);
   }
 
-  const listCrashIds = async () => (await readCrashes(1)).map(({ id }) => id).sort();
-  const before = await listCrashIds();
+  const listCrashed = async () => (await readCrashes(1)).map(({ node }) => node).sort();
+  const before = await listCrashed();
   expect(before).toHaveLength(3);
   expect(await getExporter(1).stop('SIGTERM')).toBe(0);
   const restartedAt = Date.now();
   site.exporters[0] = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
   await getExporter(1).scrapeUntil(seesAllPeers(lab));
-  await expect.poll(listCrashIds).toEqual(before);
+  await expect.poll(listCrashed).toEqual(before);
   // The restart does not make the crashes look newly detected.
-  for (const { noticed } of await readCrashes(1))
-    expect(noticed).toBeLessThan(restartedAt);
+  const runningSeconds = (Date.now() - restartedAt) / 1000;
+  const { value } = await getExporter(1).scrape();
+  for (const id of ALL)
+    expect(value(failureAgeSeries(id))).toBeGreaterThan(runningSeconds);
 });
 
 test('self-fencing after a switch failure is listed after the link failures and the loss of quorum', async () => {
@@ -117,11 +113,11 @@ test('if two of three nodes crash at once, both are named', async () => {
 
 /** Returns the nodes that a node lists as shut down, and those that it lists as crashed. */
 async function readReboots(nodeid: number) {
-  const departures = (await readEvents(getExporter(nodeid))).filter(isNodeDeparture);
-  const list = (kind: NodeDepartureKind) =>
+  const departures = await readDepartures(getExporter(nodeid));
+  const list = (wanted: string) =>
     departures
-      .filter((departure) => getDepartureKind(departure) === kind)
-      .map((departure) => getDepartedNode(departure).id)
+      .filter(({ kind }) => kind === wanted)
+      .map(({ node }) => Number(node.replace('node', '')))
       .sort();
   return { shutDown: list('shutDown'), crashed: list('crashed'), left: list('left') };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { selectEventsToShare } from '../../exporter/history/exchanging/shared-events.ts';
+import { selectEventsToShare } from '../../exporter/history/shared-events.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 
 test('a duplicate instance is shared even if a failover of many resources follows it', () => {

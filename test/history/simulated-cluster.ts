@@ -30,8 +30,9 @@ import { tempDir } from '../support/temp-dir.ts';
 
 /** What the mocked system calls return: the values of the machine whose code is running. */
 const activeMachine = vi.hoisted(() => ({ boot: '', uptime: 0, pressure: {} }));
-vi.mock('../../exporter/history/clock.ts', async (original) => {
-  const real = await original<typeof import('../../exporter/history/clock.ts')>();
+vi.mock('../../exporter/history/clocks/clock.ts', async (original) => {
+  const real =
+    await original<typeof import('../../exporter/history/clocks/clock.ts')>();
   return {
     ...real,
     get bootId() {

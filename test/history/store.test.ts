@@ -14,8 +14,7 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
-import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
-import { bootId } from '../../exporter/history/clock.ts';
+import { bootId } from '../../exporter/history/clocks/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
@@ -42,7 +41,7 @@ const eventually = (check: () => void) => vi.waitFor(check, 20_000);
 const readHistoryFile = (path: string) => readFileSync(join(path, 'story'), 'utf8');
 
 test('a file of version 0.4.0 is read completely', () => {
-  const text = readFileSync('test/history/released-0.4.0', 'utf8');
+  const text = readFileSync('test/contracts/stored-data/history-1', 'utf8');
   const { events, records, since } = new HistoryStore(text);
   expect(since).toBe(1_798_000_000_000);
   expect(events.map(({ kind }) => kind)).toEqual([
@@ -64,7 +63,7 @@ test('a file of version 0.4.0 is read completely', () => {
 });
 
 test('a file of version 0.5.0 is read completely, and an upgrade without a reboot is no crash', async () => {
-  const text = readFileSync('test/history/released-0.5.0', 'utf8');
+  const text = readFileSync('test/contracts/stored-data/history-1-reboots', 'utf8');
   const written = new Set(text.match(/.*"kind".*/g));
   expect(new HistoryStore(text).events).toHaveLength(written.size);
   const sharedRings = [];
@@ -79,7 +78,7 @@ test('a file of version 0.5.0 is read completely, and an upgrade without a reboo
       ...buildEntry(800, [1, 2, 3]),
       predatesConnection: true,
     });
-    const { records } = parsePeerHistory(exchange(history, {}, 0));
+    const { records } = exchange(history, {}, 0);
     sharedRings.push(records?.map(({ position }) => position));
     const ids = history.timeline.map((event) => ('id' in event ? event.id : ''));
     expect(ids.includes('2 after 0/2')).toBe(last !== bootId);
@@ -88,7 +87,9 @@ test('a file of version 0.5.0 is read completely, and an upgrade without a reboo
 });
 
 test('after an upgrade and a crash, the history has the old events and the crash', async () => {
-  const path = createStateDir(readFileSync('test/history/released-0.4.0', 'utf8'));
+  const path = createStateDir(
+    readFileSync('test/contracts/stored-data/history-1', 'utf8'),
+  );
   const history = new EventHistory({
     store: await HistoryStore.open(path),
     resolveNode: node,
@@ -151,7 +152,7 @@ test('the exporter starts and the status page renders, whatever the file contain
     kind,
     ...Object.fromEntries(keys.map((key) => [key, value])),
   });
-  const validLines = readFileSync('test/history/released-0.4.0', 'utf8')
+  const validLines = readFileSync('test/contracts/stored-data/history-1', 'utf8')
     .trim()
     .split('\n');
   const damaged = fc
@@ -213,7 +214,7 @@ test('a new membership is in the timeline and in the next message, also after bo
     [1, 2],
   ].map((members, i) => {
     history.recordMembership(buildEntry(8 + 4 * i, members));
-    return exchange(history).stays?.[0]?.ring;
+    return exchange(history).records[0]?.position;
   });
   expect(rings).toEqual([8, 12, 16, 20]);
   expect(history.timeline).toMatchObject([{ kind: 'loss' }]);
@@ -225,8 +226,10 @@ test("a local event reaches a peer once, converted to the peer's clock", () => {
     new EventHistory({ resolveNode: node }),
   ];
   sender.record({ time: 5, kind: 'pause', seconds: 20.9 });
+  receiver.setLocalNodeId(1);
+  receiver.receiveClocks(3, { sentAt: 0, clockLeads: { 1: 3_600 } }, 60 * minute);
   for (let i = 0; i < 2; i += 1)
-    exchange(receiver, { 3: { ...exchange(sender, {}, 0), clock: 0 } }, 60 * minute);
+    exchange(receiver, { 3: { ...exchange(sender, {}, 0), sentAt: 0 } }, 60 * minute);
   const received = receiver.timeline.map((event) => [
     event.time,
     describeEvent(event)[0],
@@ -234,7 +237,7 @@ test("a local event reaches a peer once, converted to the peer's clock", () => {
   expect(received).toEqual([
     [60 * minute + 5, 'Corosync on node3 was not scheduled for 20.9 s'],
   ]);
-  expect(exchange(receiver, {}, 0).news).toBeUndefined();
+  expect(exchange(receiver, {}, 0).events).toEqual([]);
 });
 
 slowTest('the file stays small after 8,000 events without a restart', async () => {

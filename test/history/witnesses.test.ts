@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
-import { bootId } from '../../exporter/history/clock.ts';
+import { bootId } from '../../exporter/history/clocks/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
@@ -83,7 +83,7 @@ test.each([
       vi.advanceTimersByTime(60_000);
     }
     expect(store.events.length).toBeLessThanOrEqual(1);
-    expect(history.getSharedHistory().news).toBeUndefined();
+    expect(history.getSharedHistory().events).toEqual([]);
     recordAfter(420, 'started');
     expect(listIncidents()).toMatchObject([{ impact }]);
   },

@@ -71,15 +71,10 @@ test('the links in the rules of every release open their entries', async () => {
   }
 });
 
-test('the link of CorosyncProblem opens the checks that have its phrase', async () => {
+test('the link of CorosyncProblem opens the entry of its check', async () => {
   const link = listLinks('config/alerts.yml').find((each) => each.endsWith('{{')) ?? '';
-  for (const { id, legacy } of allChecks) {
-    const anchor = (legacy?.[1] ?? id)
-      .toLowerCase()
-      .replace(/[^a-z0-9_ -]/g, '')
-      .replaceAll(' ', '-');
-    expect(await open(link.replace('{{', anchor)), anchor).toContain(id);
-  }
+  for (const { id } of allChecks)
+    expect(await open(link.replace('{{', id.toLowerCase())), id).toContain(id);
 });
 
 test('the copy of the pages for metrics-only has working links', async () => {

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isBefore, type PastRelease, RELEASE_COMMITS } from '../support/releases.ts';
+import { type PastRelease, RELEASE_COMMITS } from '../support/releases.ts';
 
 /** The working tree, or a published version of this project. */
 export type Release = 'current' | PastRelease;
@@ -42,7 +42,6 @@ export function buildRelease(release: Release): ReleaseBuild {
 
 function buildFromHistory(release: PastRelease): ReleaseBuild {
   const commit = RELEASE_COMMITS[release];
-  const helperDirectory = isBefore(release, '0.7.0') ? 'packaging' : 'dist/helpers';
   const directory = mkdtempSync(join(tmpdir(), `corosync-exporter-${commit}-`));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   // The Pacemaker helper runs as the user hacluster.
@@ -50,7 +49,7 @@ function buildFromHistory(release: PastRelease): ReleaseBuild {
   const archive = join(directory, 'source.tar');
   execFileSync('git', ['archive', `--output=${archive}`, commit], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive], { cwd: directory });
-  // Since 0.2.0, the releases have the same dependencies as the working tree.
+  // The working tree has every dependency of the releases.
   symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
   execFileSync('npm', ['run', '--silent', 'build'], {
     cwd: directory,
@@ -58,6 +57,6 @@ function buildFromHistory(release: PastRelease): ReleaseBuild {
   });
   return {
     exporter: join(directory, 'dist/exporter/main.js'),
-    pacemakerHelper: join(directory, helperDirectory, 'pacemaker-status'),
+    pacemakerHelper: join(directory, 'dist/helpers/pacemaker-status'),
   };
 }

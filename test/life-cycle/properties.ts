@@ -1,9 +1,9 @@
 // The properties of docs/design/event-history.md, checked against what was really done.
 import type { HistoryJsonV1 } from '../../exporter/http/api/history-v1.ts';
-import type { ClusterEvent } from '../../exporter/model/event.ts';
-import { readEvents } from '../history/lab-history.ts';
+import { readDepartures } from '../history/lab-history.ts';
 import type { Exporter } from '../lab/exporter.ts';
 import { pollUntil } from '../lab/processes.ts';
+import { isFailure, type ListedDeparture } from '../support/history-lines.ts';
 import type { Failure, Machine, Member, Site } from './site.ts';
 
 /** How long a finding may last after a step. */
@@ -40,9 +40,9 @@ async function readProblems(
   ).filter(({ check }) => !UNRELATED_CHECK.test(check));
 }
 
-const isEventOfFailure = (event: ClusterEvent, { name, time }: Failure): boolean =>
-  event.kind === 'loss' &&
-  event.node.name === name &&
+const isEventOfFailure = (event: ListedDeparture, { name, time }: Failure): boolean =>
+  isFailure(event) &&
+  event.node === name &&
   Math.abs(time - event.time) < FAILURE_TIME_ERROR_MS;
 
 /** Finds violations of the properties. */
@@ -109,26 +109,33 @@ export class PropertyChecker {
   async checkCrashIsExplained({ name }: Member): Promise<void> {
     await this.#site.waitForHistoryExchange();
     await this.#expectNone(this.#site.members, async (observer) => {
-      const events = await readEvents(getExporter(observer));
-      const last = events.findLast((event) => event.kind === 'loss');
-      const isExplained = last?.died && last.node.name === name;
+      const events = await this.#readDepartures(observer);
+      const last = events.findLast(isFailure);
+      const isExplained = last?.kind === 'crashed' && last.node === name;
       return [!isExplained && `does not say that ${name} crashed`];
     });
   }
 
-  /** Checks that every node lists a stop of every node, and its end, since a time. */
+  /** Checks that every node lists a stop of every node since a time. */
   async checkAllStopsAreListed(since: number): Promise<void> {
     const { members } = this.#site;
     await this.#site.waitForHistoryExchange();
     await this.#expectNone(members, async (observer) => {
-      const stopped = (await readEvents(getExporter(observer))).flatMap((event) =>
-        event.kind === 'membership' && (event.until ?? 0) > since ? event.left : [],
+      const stopped = (await this.#readDepartures(observer)).filter(
+        (event) => !isFailure(event) && event.time >= since,
       );
       return members.map(
         ({ name }) =>
-          !stopped.some((node) => node.name === name) && `lists no stop of ${name}`,
+          !stopped.some(({ node }) => node === name) && `lists no stop of ${name}`,
       );
     });
+  }
+
+  #readDepartures(observer: Member): Promise<ListedDeparture[]> {
+    return readDepartures(
+      getExporter(observer),
+      this.#site.members.map(({ name }) => name),
+    );
   }
 
   async #findFalseAlarms(observer: Member): Promise<string[]> {
@@ -155,10 +162,10 @@ export class PropertyChecker {
         findings.push(`has a time for a failure of ${name}`);
     }
     const unlisted = [...this.#site.failures];
-    for (const event of await readEvents(getExporter(observer))) {
-      if (event.kind !== 'loss') continue;
+    for (const event of await this.#readDepartures(observer)) {
+      if (!isFailure(event)) continue;
       const index = unlisted.findIndex((failure) => isEventOfFailure(event, failure));
-      if (index < 0) findings.push(`lists a failure of ${event.node.name} too many`);
+      if (index < 0) findings.push(`lists a failure of ${event.node} too many`);
       else unlisted.splice(index, 1);
     }
     return findings;
@@ -167,7 +174,7 @@ export class PropertyChecker {
   async #findLostFailures(observer: Member): Promise<string[]> {
     const { failures, members } = this.#site;
     const findings: string[] = [];
-    const events = await readEvents(getExporter(observer));
+    const events = await this.#readDepartures(observer);
     for (const failure of failures) {
       if (!failure.witnesses.has(observer.machine)) continue;
       const index = events.findIndex((event) => isEventOfFailure(event, failure));

@@ -8,19 +8,15 @@ import {
   runScenarios,
 } from '../fault-injection/scheduler.ts';
 import { isRelease } from '../lab/releases.ts';
+import { LATEST_RELEASE } from '../support/releases.ts';
 import { playSequence } from './sequence.ts';
 
 const { SEED = `${Date.now()}`, SEQUENCES = '20', RELEASE = 'current' } = process.env;
 if (!isRelease(RELEASE)) throw new Error(`Unknown release ${RELEASE}`);
 console.log(`SEED=${SEED}`);
 
-/**
- * The releases from which the sequences upgrade, in turn. The others begin with stock machines.
- * After the removal of a node, these two leave other membership records than the current
- * exporter: 1.0.1 does not close them, and 1.0.2 deletes them. The golden tests read the
- * state files of the other releases.
- */
-const EARLIER_RELEASES = ['1.0.1', undefined, '1.0.2', undefined, undefined] as const;
+/** The releases from which the sequences upgrade, in turn. The others begin with stock machines. */
+const EARLIER_RELEASES = [LATEST_RELEASE, undefined, undefined] as const;
 
 const sequences = Array.from({ length: Number(SEQUENCES) }, (_, index) => ({
   name: `${index + 1}`,

@@ -5,7 +5,7 @@ import {
   getRingId,
   isRecordedByLocalNode,
   type MembershipRecord,
-} from '../../exporter/history/membership-record.ts';
+} from '../../exporter/model/membership-record.ts';
 import { readHistoryFile } from '../history/lab-history.ts';
 import { generateCorosyncConf } from '../lab/corosync-conf.ts';
 import type { CorosyncNode } from '../lab/corosync-node.ts';

@@ -90,7 +90,6 @@ export async function setUpAndUpgrade(
   const { release } = site;
   site.release = earlier;
   const members: Member[] = [];
-  // Version 1.0.1 takes stock machines for duplicates.
   for (const [index, host] of site.freeHosts.slice(0, 4).entries())
     members.push({
       machine: await site.install(host, false),

@@ -142,7 +142,10 @@ test('too many series fail the scrape of their component only', async () => {
 });
 
 test('the DRBD series follow the I/O counters, and outlast an incomplete file only briefly', async () => {
-  const recording = readFileSync('test/helpers/released-0.6.0/drbd-9/expected', 'utf8');
+  const recording = readFileSync(
+    'test/helpers/released-output/drbd-9/expected',
+    'utf8',
+  );
   const [json = ''] = /^\[.*/m.exec(recording) ?? [];
   const nowSeconds = Math.floor(Date.now() / 1000);
   const clock = vi.spyOn(Date, 'now').mockReturnValue(1000 * nowSeconds);

@@ -121,7 +121,7 @@ test.each(Object.entries(faults))(
     expect(listFiringFailures(metrics)).toEqual(['pacemaker']);
     expect(metrics).toMatch(/^corosync_quorum_quorate 1$/m);
     await get('/');
-    await get('/api/v1/state');
+    await get('/api/v1/history');
     expect(log.error).toHaveBeenCalledExactlyOnceWith('Collector failed', {
       collector: 'pacemaker',
       error: expect.stringContaining('test bug'),

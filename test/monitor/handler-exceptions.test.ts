@@ -71,7 +71,9 @@ test('the history records later memberships after an exception in one', async ()
   corosync.join([1, 2, 3]);
   await pass(2);
   await pass(40);
-  const stays = deliver.mock.calls.flatMap(([, text]) => JSON.parse(text).stays);
+  const stays = deliver.mock.calls.flatMap(
+    ([, text]) => JSON.parse(text).history?.stays ?? [],
+  );
   expect(stays.map(({ members }) => members)).toContainEqual([1, 2, 3]);
 });
 

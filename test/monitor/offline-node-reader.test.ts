@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
+import type { MembershipRecord } from '../../exporter/model/membership-record.ts';
 import { createOfflineNodeReader } from '../../exporter/monitor/offline-node-reader.ts';
 import { RebootLockFileStore } from '../../exporter/reboot/lock/store.ts';
 import { tempDir } from '../support/temp-dir.ts';

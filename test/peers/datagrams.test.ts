@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeCompressedReportMessage } from '../../exporter/compat/compressed-report.ts';
 import {
   DatagramReassembler,
   splitIntoDatagrams,
@@ -70,6 +69,11 @@ test('arbitrary or expanding data yields no message', () => {
     }),
     SEEDED,
   );
-  const deflated = deflateRawSync(Buffer.alloc(2 ** 20 + 1)).toString('base64');
-  expect(decodeCompressedReportMessage(JSON.stringify({ deflated }))).toBeUndefined();
+  const data = deflateRawSync(Buffer.alloc(2 ** 20 + 1)).toString('base64');
+  const parts = data.match(/.{1,700}/g) ?? [];
+  expect(
+    receive(
+      parts.map((data, piece) => JSON.stringify({ piece, of: parts.length, data })),
+    ),
+  ).toEqual([]);
 });

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { deflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import { CpgReason } from '../../src/index.ts';
@@ -38,23 +37,19 @@ test.each([
   expect((await read()).peerReports).toEqual(peerReports);
 });
 
-test('event kinds of a later version are skipped, and the rest of the report is kept', async () => {
+test('event kinds of a later version are skipped, and the rest of the message is kept', async () => {
   const pause = { time: 1, kind: 'pause', seconds: 2 };
   corosync.deliver(
     2,
-    JSON.stringify({ quorate: true, news: [{ time: 1, kind: 'later' }, pause] }),
+    JSON.stringify({ history: { news: [{ time: 1, kind: 'later' }, pause] } }),
   );
-  expect((await read()).peerReports[2]).toEqual({ quorate: true, news: [pause] });
+  expect((await read()).events).toMatchObject([pause]);
 });
 
-test('a report is dropped when its node fails, or when it is not repeated', async () => {
+test('a report is dropped when its node fails', async () => {
   expect(await listReportingNodes()).toBe('1,2,3,4,5');
   corosync.join([1, 2, 3]);
   expect(await listReportingNodes()).toBe('1,2,3');
-  await pass(30);
-  corosync.deliver(2, JSON.stringify({ quorate: true }));
-  await pass(30);
-  expect(await listReportingNodes()).toBe('1,2');
 });
 
 test('after a restart of Corosync, only the reports of reachable nodes remain', async () => {
@@ -88,7 +83,8 @@ test('joins, leaves and messages in the CPG group are counted', async () => {
   });
 });
 
-test('the report of a current exporter lasts beyond its repetition, and expires if it hangs', async () => {
+test('a report lasts beyond its repetition, and expires if it hangs', async () => {
+  await pass(60);
   corosync.deliver(2, '{"quorate":true,"stays":[],"paced":true}');
   await pass(340);
   expect(await listReportingNodes()).toBe('1,2');
@@ -96,11 +92,10 @@ test('the report of a current exporter lasts beyond its repetition, and expires 
   expect(await listReportingNodes()).toBe('1');
 });
 
-test('a report that version 0.7.0 has compressed completes its shortened one', async () => {
-  const complete = '{"quorate":true,"notReady":["vip"],"stays":[]}';
-  const id = createHash('sha256').update(complete).digest('hex').slice(0, 16);
-  const deflated = deflateRawSync(complete).toString('base64');
-  corosync.deliver(2, JSON.stringify({ deflated }));
+test('a prediction that is sent apart counts while the report names it', async () => {
+  const prediction = '{"prediction":{"notReady":["vip"]}}';
+  const id = createHash('sha256').update(prediction).digest('hex').slice(0, 16);
+  corosync.deliver(2, prediction);
   corosync.deliver(2, `{"quorate":true,"stays":[],"complete":"${id}","clock":1}`);
   expect((await read()).peerReports[2]?.blockedResources).toEqual(['vip']);
   corosync.deliver(2, '{"quorate":true,"stays":[],"complete":"0123456789abcdef"}');

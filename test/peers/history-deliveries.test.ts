@@ -13,11 +13,11 @@ test.each([{ requestedOn: 'node2' }, { wasRequestedByLibrary: true }])(
       node: 'node3',
       by: 'node1',
     };
-    const news: ClusterEvent[] = [{ ...fenced, ...evidence }];
+    const events: ClusterEvent[] = [{ ...fenced, ...evidence }];
     const deliveries = new HistoryDeliveries();
-    deliveries.record({ news: [fenced] }, peers);
-    expect(deliveries.listUndelivered({ news }, peers)).toEqual(news);
-    deliveries.record({ news }, peers);
-    expect(deliveries.listUndelivered({ news }, peers)).toEqual([]);
+    deliveries.record({ events: [fenced], records: [] }, peers);
+    expect(deliveries.listUndelivered({ events, records: [] }, peers)).toEqual(events);
+    deliveries.record({ events, records: [] }, peers);
+    expect(deliveries.listUndelivered({ events, records: [] }, peers)).toEqual([]);
   },
 );

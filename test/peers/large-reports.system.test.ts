@@ -4,20 +4,24 @@ import { afterAll, expect, test } from 'vitest';
 import { formatHelperOutput, started, status } from '../collectors/proxmox/pve.ts';
 import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { hasGitHistory } from '../support/releases.ts';
+import { hasGitHistory, LATEST_RELEASE } from '../support/releases.ts';
 
 const GUEST_COUNT = 2_000;
 
 let lab: Lab | undefined;
 afterAll(() => lab?.down());
 
-/** Publishes guests on node1 that cannot fail over, because HA is disarmed. */
+/** Publishes guests on node1 whose replication has never run, which only node1 can know. */
 function publishBlockedGuests(runDirectory: string): void {
-  const guests = Array.from({ length: GUEST_COUNT }, (_, i) => [
-    `vm:${10_000 + i}`,
-    started('node1'),
-  ]);
-  const files = status(Object.fromEntries(guests), { disarm: { state: 'disarmed' } });
+  const ids = Array.from({ length: GUEST_COUNT }, (_, i) => 10_000 + i);
+  const files = {
+    ...status(Object.fromEntries(ids.map((id) => [`vm:${id}`, started('node1')]))),
+    'storage.cfg': 'zfspool: tank\n',
+    'replication.cfg': ids
+      .flatMap((id) => [2, 3].map((to) => `local: ${id}-${to}\n\ttarget node${to}\n`))
+      .join('\n'),
+    ...Object.fromEntries(ids.map((id) => [`${id}.conf`, 'scsi0: tank:'])),
+  };
   const file = join(runDirectory, 'corosync-exporter/proxmox');
   mkdirSync(join(file, '..'), { recursive: true });
   writeFileSync(file, formatHelperOutput(files));
@@ -26,11 +30,11 @@ function publishBlockedGuests(runDirectory: string): void {
 }
 
 test.runIf(hasGitHistory())(
-  'a report above 16 KB reaches a current exporter, also after its restart, and 0.6.0 gets the shortened one',
+  'a report of many datagrams reaches the exporters of both releases, also after a restart',
   async () => {
     lab = await Lab.up({ nodes: 3 });
-    publishBlockedGuests(lab.node(1).runDir);
-    const releases = ['current', 'current', '0.6.0'] as const;
+    for (const { runDir } of lab.nodes) publishBlockedGuests(runDir);
+    const releases = ['current', 'current', LATEST_RELEASE] as const;
     const exporters = await Exporter.startOnAllNodes(
       lab,
       createOptionsWithStateDir,
@@ -41,23 +45,20 @@ test.runIf(hasGitHistory())(
       expect.poll(
         async () => {
           await sender.scrape();
-          const { views } = JSON.parse((await receiver.scrape('/api/v1/state')).body);
-          return {
-            quorate: views[1]?.quorate,
-            blockedCount: views[1]?.notReady?.length,
-          };
+          const { services } = JSON.parse(
+            (await receiver.scrape('/api/v1/status')).body,
+          );
+          return services.filter(
+            ({ cause }) => cause === 'node1 reports a missing or outdated replica',
+          ).length;
         },
-        { timeout: 120_000, interval: 500 },
+        { timeout: 120_000, interval: 2_000 },
       );
-    const complete = { quorate: true, blockedCount: GUEST_COUNT };
-    await pollReportAt(current).toEqual(complete);
-    await pollReportAt(released).toEqual({ quorate: true, blockedCount: undefined });
-    await expect
-      .poll(async () => (await sender.scrape('/')).body, { timeout: 120_000 })
-      .toContain('the older exporter on node3');
+    for (const receiver of [current, released])
+      await pollReportAt(receiver).toBe(GUEST_COUNT);
 
     await current.stop('SIGTERM');
     const restarted = new Exporter(lab, 2, createOptionsWithStateDir(lab, 2));
-    await pollReportAt(restarted).toEqual(complete);
+    await pollReportAt(restarted).toBe(GUEST_COUNT);
   },
 );

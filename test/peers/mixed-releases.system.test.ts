@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readDepartures } from '../history/lab-history.ts';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { buildRelease } from '../lab/releases.ts';
-import { hasGitHistory } from '../support/releases.ts';
+import { isFailure } from '../support/history-lines.ts';
+import { hasGitHistory, LATEST_RELEASE } from '../support/releases.ts';
 
-// Since 0.8.0, exporters exchange the current kinds of message, so later releases need no
-// fallback. The golden tests receive a report of each release since 0.5.0.
-const RELEASES = ['current', 'current', '0.7.0', '0.6.0'] as const;
+const RELEASES = ['current', 'current', LATEST_RELEASE, LATEST_RELEASE] as const;
 const NODE_IDS = [1, 2, 3, 4];
 const WAIT = { timeout: 150_000, interval: 1_000 };
 
@@ -22,11 +22,11 @@ const readOnAllNodes = (path: string): Promise<string[]> =>
 
 /** Counts how often each node lists that a node has failed. */
 async function countFailures(nodeId: number): Promise<number[]> {
-  return (await readOnAllNodes('/api/v1/state')).map((body) => {
-    const changes: { kind: string; node?: { id: number } }[] = JSON.parse(body).changes;
-    return changes.filter(({ kind, node }) => kind === 'loss' && node?.id === nodeId)
-      .length;
-  });
+  const departures = await Promise.all(exporters.map((each) => readDepartures(each)));
+  return departures.map(
+    (each) =>
+      each.filter(isFailure).filter(({ node }) => node === `node${nodeId}`).length,
+  );
 }
 
 /** Runs `may-reboot` of the node's own release. Returns the exit status and the output. */
@@ -42,7 +42,7 @@ async function runMayReboot(id: number, ...args: string[]): Promise<string> {
   return `${code} ${stdout.trim()}`;
 }
 
-describe.runIf(hasGitHistory())('beside releases 0.7.0 and 0.6.0', () => {
+describe.runIf(hasGitHistory())(`beside release ${LATEST_RELEASE}`, () => {
   beforeAll(async () => {
     lab = await Lab.up({ nodes: 4, links: 2 });
     exporters = await Exporter.startOnAllNodes(
@@ -54,13 +54,31 @@ describe.runIf(hasGitHistory())('beside releases 0.7.0 and 0.6.0', () => {
   afterAll(() => lab?.down());
 
   test('each release gets the lock, and keeps it from all others', async () => {
-    for (const holder of [1, 3, 4]) {
+    for (const holder of [1, 3]) {
       await expect.poll(() => runMayReboot(holder), WAIT).toMatch(/^0 /);
       for (const other of NODE_IDS.filter((id) => id !== holder))
         expect(await runMayReboot(other)).toMatch(new RegExp(`^1 .*node${holder}`));
       expect(await runMayReboot(2, '--release')).toMatch(/^0 .* no longer holds/);
     }
   }, 300_000);
+
+  test.each([
+    [3, 1],
+    [1, 3],
+  ])(
+    'node%i does not get the lock while the exporter of node%i, of the other release, is silent',
+    async (id, silentId) => {
+      getExporter(silentId).process.kill('SIGSTOP');
+      try {
+        expect(await runMayReboot(id)).toMatch(
+          new RegExp(`^1 .*not responding on node${silentId}`),
+        );
+      } finally {
+        getExporter(silentId).process.kill('SIGCONT');
+      }
+      await expect.poll(() => runMayReboot(id, '--dry-run'), WAIT).toMatch(/^0 /);
+    },
+  );
 
   test('every page locates a failed link, which takes the reports of the other nodes', async () => {
     for (const id of [2, 3]) {

@@ -16,9 +16,7 @@ import { pass, read, corosync as receiver, scrape } from '../support/simulation.
 // The exporter under test has a Corosync of its own, with one simulated peer. Its messages
 // also reach the exporter of the simulation, as those of node2.
 
-const CURRENT_PEER =
-  '{"quorate":true,"stays":[],"dryRun":true,"paced":true,"boot":"b"}';
-const OLDER_PEER = '{"quorate":true,"stays":[],"dryRun":true,"boot":"b"}';
+const PEER_REPORT = '{"quorate":true,"stays":[],"dryRun":true,"paced":true,"boot":"b"}';
 
 let corosync: ReturnType<typeof createDemoCorosync>;
 let monitor: ClusterMonitor;
@@ -29,7 +27,7 @@ let lostPings: number;
 let sent: { readonly text: string; readonly at: number }[];
 
 beforeEach(async () => {
-  [peerReport, blockers, lostPings, sent] = [CURRENT_PEER, [], 0, []];
+  [peerReport, blockers, lostPings, sent] = [PEER_REPORT, [], 0, []];
   corosync = createDemoCorosync();
   for (const id of [3, 4, 5]) corosync.stopExporter(id, 2);
   corosync.onMulticast = (text, group) => {
@@ -70,7 +68,7 @@ function listMessages() {
 }
 const listSentPauses = () =>
   listMessages()
-    .flatMap((each) => (each.history ?? each).news ?? [])
+    .flatMap((each) => each.history?.news ?? [])
     .filter(({ kind }) => kind === 'pause');
 
 /** Makes Corosync report a scheduling delay, which becomes an event of the history. */
@@ -104,7 +102,7 @@ slowTest.each([
     await run(seconds, step);
     expect(sent.length).toBeGreaterThanOrEqual(count - 1);
     expect(sent.length).toBeLessThanOrEqual(count);
-    expect((await read()).peerReports[2]?.isPaced).toBe(true);
+    expect((await read()).peerReports[2]?.boot).toBeDefined();
   },
 );
 
@@ -136,7 +134,7 @@ test('a changed report is sent at once, and once', async () => {
 });
 
 test('an exporter that joins gets the report at the next read, and the history after 20 s', async () => {
-  peerReport = CURRENT_PEER.replace('"b"', '"c"');
+  peerReport = PEER_REPORT.replace('"b"', '"c"');
   corosync.startExporter(2);
   await run(15, 5);
   expect(listMessages()).toMatchObject([{ quorate: true }]);
@@ -240,7 +238,7 @@ test('the report is sent again when a second exporter on the node leaves', async
   corosync.stopExporter(1, 2);
   receiver.stopExporter(2, 2);
   await run(5, 5);
-  expect((await read()).peerReports[2]?.isPaced).toBe(true);
+  expect((await read()).peerReports[2]?.boot).toBeDefined();
 });
 
 test('a large prediction arrives whole in small datagrams, and is unknown while it is outdated', async () => {
@@ -284,35 +282,6 @@ test.each([
     ]);
   },
 );
-
-slowTest.each([2, 15])(
-  'with a scrape every %i s, an older exporter gets plain reports before they expire, and each event once',
-  async (step) => {
-    peerReport = OLDER_PEER;
-    await run(240, step, (i) => i * step === 60 && pause());
-    const gaps = sent.slice(1).map(({ at }, i) => at - Number(sent[i]?.at));
-    expect(sent.length).toBeLessThanOrEqual(4 * 4);
-    expect(Math.max(...gaps)).toBeLessThan(45);
-    expect(sent.filter(({ text }) => !text.startsWith('{"quorate":true,'))).toEqual([]);
-    expect(listSentPauses()).toHaveLength(1);
-    // It looks only at the latest report, on reads that are up to 16 s apart.
-    expect(
-      gaps[sent.findIndex(({ text }) => text.includes('"pause"'))],
-    ).toBeGreaterThan(16);
-  },
-);
-
-test('an older exporter gets a large prediction shortened, and the sender says so without an alert', async () => {
-  [peerReport, blockers] = [OLDER_PEER, buildBlockers(500)];
-  await run(30);
-  expect(JSON.parse(String(sent.at(-1)?.text))).toMatchObject({
-    notReady: { length: 500 },
-    stays: [],
-  });
-  expect(await listLimitProblems()).toMatchObject([
-    { severity: 'info', cause: expect.stringContaining('on node2 ') },
-  ]);
-});
 
 test('nothing is sent or requested during a membership change, whatever the scrape rate', async () => {
   corosync.condition = 'syncing';

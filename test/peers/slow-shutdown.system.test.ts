@@ -43,8 +43,8 @@ const expectAnswer = (nodeid: number, answer: RegExp) =>
   expect.poll(() => runMayRebootOnNode(lab, nodeid), POLL_OPTIONS).toMatch(answer);
 
 async function readHolderOnNode2(): Promise<string | undefined> {
-  const response = await exporters[1]?.scrape('/api/v1/state');
-  return JSON.parse(response?.body ?? '').rebooting?.name;
+  const response = await exporters[1]?.scrape('/api/v1/status');
+  return JSON.parse(response?.body ?? '').rebootLock.node;
 }
 
 async function shortenLockTtl(): Promise<void> {

@@ -41,7 +41,6 @@ async function buildStates(question: OracleQuestion): Promise<ClusterState[]> {
       {
         quorate: true,
         downLinks: {},
-        provesReboots: true,
         blockedResources,
         failoverBlockers,
       },

@@ -1,4 +1,4 @@
-"""Asks the real helper and the exporter's real decision about a world, in this version or in release 0.7.0."""
+"""Asks the real helper and the exporter's real decision about a world, in this version or in release 1.5.0."""
 import importlib
 import json
 import os
@@ -9,11 +9,11 @@ from types import ModuleType
 from unittest.mock import Mock, patch
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
-RELEASED_COMMIT = '964c8a6e'
+RELEASED_COMMIT = 'fc66b37a'
 
 
 def extract_release(directory):
-    """Writes the source of release 0.7.0 from the Git history to a new subdirectory, and returns its path."""
+    """Writes the source of release 1.5.0 from the Git history to a new subdirectory, and returns its path."""
     source = f'{directory}/release'
     os.mkdir(source)
     archive = subprocess.check_output(['git', 'archive', RELEASED_COMMIT], cwd=ROOT)
@@ -79,11 +79,11 @@ class Helper:
 
 
 class Exporters:
-    """A process that runs decide.ts or legacy-decide.ts."""
+    """A process that runs the decide.ts of a source directory."""
 
-    def __init__(self, script, *arguments):
-        command = ['node', '--import', 'tsx', f'test/reboot-oracle/{script}', *arguments]
-        self.process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    def __init__(self, source):
+        command = ['node', '--import', 'tsx', 'test/reboot-oracle/decide.ts']
+        self.process = subprocess.Popen(command, cwd=source, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def decide(self, world, files):
         """Returns the answer for each node, by its name."""

@@ -198,18 +198,21 @@ async function askMayReboot(lab: Lab, nodeid: number): Promise<string> {
   // An exporter sends its prediction to the others when it is scraped.
   for (const exporter of [...exporters, ...exporters]) await exporter.scrape();
   const command = `STATE_DIRECTORY=${lab.node(nodeid).stateDir} ${EXPORTER_PATH} may-reboot --json 2>/dev/null`;
-  const isSimulationPending = async (): Promise<boolean> => {
-    const states = await Promise.all(
-      exporters.map((each) => each.scrape('/api/v1/state')),
+  const readGeneration = (runDir: string, name: string) =>
+    /<!--.*-->\s*$/.exec(
+      readProcFile(join(runDir, `corosync-exporter/${name}.xml`)),
+    )?.[0];
+  const isSimulationPending = (): boolean =>
+    lab.nodes.some(
+      ({ runDir }) =>
+        readGeneration(runDir, 'status') !== readGeneration(runDir, 'reasons'),
     );
-    return states.some(({ body }) => /"settling": ?true/.test(body));
-  };
   let answer = '';
   const isFinal = async (): Promise<boolean> => {
     // While a simulation is pending, the refusal can name a problem that it would overrule.
-    if (await isSimulationPending()) return false;
+    if (isSimulationPending()) return false;
     answer = await runShell(lab, nodeid, command);
-    if (await isSimulationPending()) return false;
+    if (isSimulationPending()) return false;
     return !/Try again|still running|respond|no exporter reports/.test(answer);
   };
   await pollUntil(isFinal, 60_000, 1_500);

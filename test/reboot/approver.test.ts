@@ -9,7 +9,7 @@ import { buildCluster } from '../support/states.ts';
 
 const AGREED = { daemons: ['osd.0'] };
 
-/** Monitors node1 of the simulated cluster, whose other exporters are older than 0.6.0. */
+/** Monitors node1 of the simulated cluster. */
 function createMonitor(
   listCephDaemons: () => CephDaemon[] = () => [{ type: 'osd', id: '0' }],
   readers: ComponentStatusReader[] = [],
@@ -40,18 +40,6 @@ describe.each([false, true])(
       expect(await reboots.decide({ dryRun, ceph })).toMatchObject({
         yes: false,
         permanent: false,
-      });
-    });
-
-    test('a node whose exporter cannot check for Ceph is refused', async () => {
-      const answer = await createMonitor().reboots.decide({
-        node: 'node2',
-        dryRun,
-        ceph: AGREED,
-      });
-      expect(answer).toMatchObject({
-        yes: false,
-        reason: expect.stringContaining('Ceph'),
       });
     });
 

@@ -191,16 +191,6 @@ describe('two nodes with no-quorum-policy=ignore', () => {
   );
 });
 
-test('an exporter that is too old to be asked is listed as not checked', () => {
-  const withLock = { quorate: true, answersLockRequests: true };
-  const current = { ...withLock, answersDryRun: true };
-  const state = buildCluster({
-    peerReports: { 1: current, 2: withLock, 3: { quorate: true } },
-  });
-  expect(listNotChecked(state).at(-1)).toContain('from node3,');
-  expect(listNotChecked(state, true).at(-1)).toContain('from node2 and node3,');
-});
-
 test('without quorum, no node may reboot', () => {
   for (const node of ['node1', 'node2'])
     expect(listBlockers(buildCluster({ absent: [2, 3] }), node)).toEqual([

@@ -12,7 +12,7 @@ const approval = { daemons: ['mon.a', 'osd.0'] };
 const NODE_NAMES = {
   local: 'node1',
   peer: 'node2',
-  'legacy-peer': 'node3',
+  silent: 'node3',
   offline: 'node4',
 };
 
@@ -33,7 +33,7 @@ function findBlocker({
   const state = buildCluster({
     nodes: 4,
     absent: [4],
-    peerReports: { 2: { quorate: true, checksCeph: true }, 3: { quorate: true } },
+    peerReports: { 2: { quorate: true } },
   });
   const question = buildRebootQuestion(state, NODE_NAMES[target], {
     ceph: decision,
@@ -43,7 +43,7 @@ function findBlocker({
   return verdict.kind === 'safe' ? undefined : verdict;
 }
 
-test.each(['local', 'peer', 'legacy-peer', 'offline'] as const)(
+test.each(['local', 'peer', 'silent', 'offline'] as const)(
   'an exporter without Ceph daemons does not refuse a %s node',
   (target) => {
     expect(findBlocker({ target, localDaemons: [] })).toBeUndefined();
@@ -80,18 +80,17 @@ test('an approval must cover every daemon that runs now', () => {
   });
 });
 
-test('a current peer answers for its own node', () => {
+test('a peer answers for its own node', () => {
   const decision = { ...approval, refusal: 'This is about the local daemons.' };
   expect(findBlocker({ target: 'peer', decision })).toBeUndefined();
 });
 
-test.each([
-  ['legacy-peer', true],
-  ['offline', false],
-] as const)(
+test.each(['silent', 'offline'] as const)(
   'a %s node cannot answer for itself, and is refused',
-  (target, permanent) => {
-    expect(findBlocker({ target, decision: approval })).toMatchObject({ permanent });
+  (target) => {
+    expect(findBlocker({ target, decision: approval })).toMatchObject({
+      kind: 'unknown',
+    });
   },
 );
 

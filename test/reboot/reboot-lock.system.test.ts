@@ -2,8 +2,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { runMayRebootOnNode } from '../lab/may-reboot.ts';
-import type { Release } from '../lab/releases.ts';
-import { hasGitHistory } from '../support/releases.ts';
 
 const NODE_IDS = [1, 2, 3];
 
@@ -19,14 +17,8 @@ const runMayReboot = (id: number, ...args: string[]): Promise<string> =>
   runMayRebootOnNode(lab, id, ...args);
 
 /** Starts a node's exporter, and waits until it has joined the others. */
-async function startExporter(id: number, release: Release = 'current'): Promise<void> {
-  const exporter = new Exporter(
-    lab,
-    id,
-    createOptionsWithStateDir(lab, id),
-    [],
-    release,
-  );
+async function startExporter(id: number): Promise<void> {
+  const exporter = new Exporter(lab, id, createOptionsWithStateDir(lab, id));
   exporters[id - 1] = exporter;
   await exporter.scrapeUntil(seesAllPeers(lab));
 }
@@ -37,10 +29,10 @@ const stopExporter = (id: number) => exporters[id - 1]?.stop('SIGTERM');
 const expectAnswer = (id: number, args: readonly string[], answer: RegExp) =>
   expect.poll(() => runMayReboot(id, ...args), { timeout: 60_000 }).toMatch(answer);
 
-/** Returns the holder according to a node's /api/v1/state, which version 0.6.0 has too. */
+/** Returns the holder according to a node's /api/v1/status. */
 async function readHolder(id: number): Promise<string | undefined> {
-  const response = await exporters[id - 1]?.scrape('/api/v1/state');
-  return JSON.parse(response?.body ?? '').rebooting?.name;
+  const response = await exporters[id - 1]?.scrape('/api/v1/status');
+  return JSON.parse(response?.body ?? '').rebootLock.node;
 }
 
 const expectHolder = (name: string | undefined, ids = NODE_IDS) =>
@@ -105,9 +97,7 @@ test('the lock survives SIGKILL of the last exporter that has not restarted, bef
 test('a holder that is shutting down blocks the others even without the lock, and a lock for an offline node outlasts its return', async () => {
   await expectAnswer(1, [], /^0 /);
   await stopExporter(1);
-  await expect
-    .poll(async () => (await exporters[1]?.scrape('/api/v1/state'))?.body)
-    .not.toMatch(/"views":{"1"/);
+  await exporters[1]?.scrapeUntil((scrape) => !seesAllPeers(lab)(scrape));
   expect(await runMayReboot(2, '--release')).toMatch(/^1 .*--force/);
   // This leaves the same state as an expiry, which would take ten minutes.
   await expectAnswer(2, ['--release', '--force'], /^0 /);
@@ -125,21 +115,3 @@ test('a holder that is shutting down blocks the others even without the lock, an
   await startExporter(1);
   await expectHolder(undefined);
 });
-
-test.runIf(hasGitHistory())(
-  'next to version 0.6.0, a dry run takes no lock, and a release ends it everywhere',
-  async () => {
-    await stopExporter(3);
-    await startExporter(3, '0.6.0');
-    await expectAnswer(1, ['--dry-run'], /^0 node1 may reboot/);
-    expect(await runMayReboot(3, '--dry-run')).toMatch(/^1 .*older than this command/);
-    expect(await runMayReboot(1, '--dry-run', 'node3')).toMatch(/^1 .*too old/);
-    expect(await Promise.all(NODE_IDS.map(readHolder))).toEqual(
-      NODE_IDS.map(() => undefined),
-    );
-    await expectAnswer(3, [], /^0 /);
-    await expectHolder('node3');
-    await expectAnswer(1, ['--release'], /^0 node3 no longer holds/);
-    await expectHolder(undefined);
-  },
-);

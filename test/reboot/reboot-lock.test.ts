@@ -7,7 +7,6 @@ import {
   boolean,
   constantFrom,
   nat,
-  subarray,
   tuple,
 } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
@@ -38,23 +37,17 @@ let saveDurationMs: number | undefined;
 
 class Exporter {
   readonly lock: RebootLock;
-  /** Like version 0.6.0, it neither sends nor understands any of the later messages. */
-  readonly isLegacy: boolean;
   isFrozen = false;
   isRunning = true;
   /** Messages from before the exporter started are not delivered to it. */
   #received = messages.length;
 
-  constructor(nodeid: number, isLegacy: boolean) {
-    this.isLegacy = isLegacy;
+  constructor(nodeid: number) {
     messages.push({ nodeid });
     this.lock = new RebootLock({
-      store:
-        isLegacy || saveDurationMs === undefined
-          ? undefined
-          : this.#createStore(nodeid),
+      store: saveDurationMs === undefined ? undefined : this.#createStore(nodeid),
       send: async (text) => {
-        if (this.isRunning && this.#understands(text)) messages.push({ nodeid, text });
+        if (this.isRunning) messages.push({ nodeid, text });
         return true;
       },
       receive: () => this.receive(),
@@ -64,9 +57,6 @@ class Exporter {
         exporters[id]?.isRunning
           ? {
               quorate: true,
-              answersDryRun: !getExporter(id).isLegacy,
-              answersLockRequests: true,
-              provesReboots: !isLegacy && !getExporter(id).isLegacy,
               boot: bootIds[id],
             }
           : undefined,
@@ -92,7 +82,7 @@ class Exporter {
       if (text === undefined) {
         const joined = [{ nodeid, pid: 1, reason: 1 }];
         this.lock.handle({ kind: 'confchg', group, members: [], left: [], joined });
-      } else if (this.#understands(text)) {
+      } else {
         const message = Buffer.from(text);
         this.lock.handle({ kind: 'deliver', group, pid: 1, nodeid, message });
       }
@@ -125,10 +115,6 @@ class Exporter {
       },
     };
   }
-
-  #understands(text: string): boolean {
-    return !this.isLegacy || text.startsWith('{"question":');
-  }
 }
 
 const getExporter = (id: number) => exporters[id] as Exporter;
@@ -138,15 +124,15 @@ const heldBy = (id: number) =>
 const listMembers = () => NODE_IDS.filter((id) => !offlineIds.has(id));
 const listHolders = () => NODE_IDS.map((id) => getExporter(id).lock.holder?.id);
 
-function restartExporter(id: number, isLegacy = false): void {
+function restartExporter(id: number): void {
   exporters[id]?.stop();
-  exporters[id] = new Exporter(id, isLegacy);
+  exporters[id] = new Exporter(id);
 }
 
 /** Restarts an exporter after SIGKILL, so that it hands over nothing. */
 function killAndRestartExporter(id: number): void {
   getExporter(id).isRunning = false;
-  exporters[id] = new Exporter(id, false);
+  exporters[id] = new Exporter(id);
 }
 
 function shutDownNode(id: number): void {
@@ -423,18 +409,6 @@ test('a dry run asks every exporter and respects the lock, but never takes it', 
   expect(await dryRun(1)).toBe(heldBy(2));
 });
 
-test('version 0.6.0 ignores a dry run, and follows a release', async () => {
-  restartExporter(3, true);
-  expect(await dryRun(1)).toBe(GRANTED);
-  const aboutLegacyNode = await settle(getExporter(1).lock.dryRun(3, NODE_IDS));
-  expect(aboutLegacyNode).toMatchObject({ permanent: true });
-  expect(getExporter(3).lock.holder).toBeUndefined();
-  expect(await acquire(1)).toBe(GRANTED);
-  expect(await acquire(1, 3)).toBe(GRANTED);
-  expect(await release(2)).toMatchObject({ yes: true });
-  expect(listHolders()).toEqual([undefined, undefined, undefined]);
-});
-
 test('a release for one node leaves the lock of another node alone', async () => {
   expect(await acquire(1)).toBe(GRANTED);
   expect(await release(2, false, 2)).toMatchObject({ yes: true });
@@ -453,50 +427,42 @@ test.each([
   expect(getExporter(3).lock.holder).toBeUndefined();
 });
 
-test('a granted lock survives any sequence of upgrades, restarts and SIGKILLs, whenever the events are handled', async () => {
+test('a granted lock survives any sequence of restarts and SIGKILLs, whenever the events are handled', async () => {
   const step = tuple(
     constantFrom('kill', 'kill', 'kill', 'restart', 'handle events', 'wait'),
     constantFrom(...NODE_IDS),
   );
   await assert(
-    asyncProperty(
-      subarray([2, 3]),
-      array(step, { maxLength: 12 }),
-      async (legacyIds, steps) => {
-        resetCluster(50);
-        for (const id of legacyIds) restartExporter(id, true);
-        expect(await acquire(1)).toBe(GRANTED);
-        for (const [action, id] of steps) {
-          if (action === 'kill') killAndRestartExporter(id);
-          else if (action === 'restart') restartExporter(id);
-          else if (action === 'handle events') getExporter(id).receive();
-          else await vi.advanceTimersByTimeAsync(100);
-        }
-        expect(await acquire(2)).toContain(heldBy(1));
-      },
-    ),
+    asyncProperty(array(step, { maxLength: 12 }), async (steps) => {
+      resetCluster(50);
+      expect(await acquire(1)).toBe(GRANTED);
+      for (const [action, id] of steps) {
+        if (action === 'kill') killAndRestartExporter(id);
+        else if (action === 'restart') restartExporter(id);
+        else if (action === 'handle events') getExporter(id).receive();
+        else await vi.advanceTimersByTimeAsync(100);
+      }
+      expect(await acquire(2)).toContain(heldBy(1));
+    }),
     { seed: 1, numRuns: scaleRuns(150) },
   );
 });
 
-test('without state directories, two nodes never hold the lock at once, in any sequence of restarts that leaves one new exporter running', {
+test('without state directories, two nodes never hold the lock at once, in any sequence of restarts that leaves one exporter running', {
   timeout: 300_000,
 }, async () => {
   const step = tuple(
     constantFrom(
       ...['request', 'request', 'request', 'restart', 'restart', 'restart', 'kill'],
-      ...['stop', 'downgrade', 'reboot', 'block', 'dry run', 'wait'],
+      ...['stop', 'reboot', 'block', 'dry run', 'wait'],
     ),
     constantFrom(...NODE_IDS),
     constantFrom(...NODE_IDS),
     nat(2 * MINUTE_MS),
     boolean(),
   );
-  const leavesNewExporter = (stoppingId: number) =>
-    NODE_IDS.some(
-      (id) =>
-        id !== stoppingId && getExporter(id).isRunning && !getExporter(id).isLegacy,
-    );
+  const leavesExporter = (stoppingId: number) =>
+    NODE_IDS.some((id) => id !== stoppingId && getExporter(id).isRunning);
   let grants = 0;
   await assert(
     asyncProperty(array(step, { maxLength: 40, size: 'max' }), async (steps) => {
@@ -520,7 +486,7 @@ test('without state directories, two nodes never hold the lock at once, in any s
         else if (action === 'block')
           blockers[id] = blockers[id] ? undefined : 'blocked';
         else if (action === 'wait') await advance(durationMs);
-        else if (leavesNewExporter(id)) {
+        else if (leavesExporter(id)) {
           if (action === 'kill') {
             // It is killed only after it has noticed who joined: see the design document.
             getExporter(id).receive();
@@ -530,7 +496,7 @@ test('without state directories, two nodes never hold the lock at once, in any s
             grantedAt.delete(id);
             bootNode(id);
           } else if (action === 'stop') getExporter(id).stop();
-          else restartExporter(id, action === 'downgrade');
+          else restartExporter(id);
         }
         if (!isImmediate) await advance(durationMs % 300);
       }

@@ -77,14 +77,6 @@ const cases: Readonly<
     { cluster: { keyFile: { path: '/key', hasChanged: true } } },
   ],
   LockUnavailable: ['harmful', 'permanent', { joinsGroups: false }],
-  PeerCannotProve: [
-    'unknown',
-    'permanent',
-    {
-      node: 'node2',
-      cluster: { pacemaker: buildPacemaker([]), ...withPeerReport({ quorate: true }) },
-    },
-  ],
   RefreshFailed: ['unknown', 'waits', { refreshFailures: ['No reply.'] }],
   CephDaemonsUnknown: [
     'unknown',
@@ -115,11 +107,6 @@ const cases: Readonly<
     'unknown',
     'waits',
     { listCephDaemons, node: 'node2', cluster: withPeerReport() },
-  ],
-  CephExporterTooOld: [
-    'unknown',
-    'permanent',
-    { listCephDaemons, node: 'node2', cluster: withPeerReport({ quorate: true }) },
   ],
   ChecksUnknown: ['unknown', 'waits', { cluster: { links: undefined } }],
 };
@@ -261,7 +248,7 @@ test('every code of a blocker has a case', () => {
 });
 
 test('a blocker that throws leaves the reboot unknown', () => {
-  const state = { ...buildState({}), peerReports: undefined as never };
+  const state = { ...buildState({}), settings: undefined as never };
   expect(decideReboot(state)).toMatchObject({
     yes: false,
     verdict: 'unknown',

@@ -3,10 +3,7 @@ import { expect, test } from 'vitest';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 import type { CpgConnection } from '../../exporter/corosync/client.ts';
 import { MAX_DATAGRAM_BYTES } from '../../exporter/formats/datagrams.ts';
-import {
-  LOCAL_CAPABILITIES,
-  REBOOT_LOCK_CPG_GROUP,
-} from '../../exporter/model/peers.ts';
+import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
 import {
   type InterruptedService,
   type RebootVerdict,
@@ -55,7 +52,7 @@ async function askAboutPeer(
       receive: () => {},
       resolveNode: (id) => ({ id, name: `node${id}` }),
       isOffline: () => false,
-      getPeerReport: () => ({ quorate: true, boot: 'a', ...LOCAL_CAPABILITIES }),
+      getPeerReport: () => ({ quorate: true, boot: 'a' }),
       judge: async () => verdict,
     });
     return { channel, lock };

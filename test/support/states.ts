@@ -160,7 +160,6 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
         id,
         {
           quorate,
-          provesReboots: true,
           downLinks: listDownLinks(id),
           blockedResources: notReady[id] ?? [],
           failoverBlockers: buildBlockers(

@@ -39,8 +39,7 @@ export const historyScenarios: readonly ScaleScenario[] = [333, 1_666].map(
         'guests that the history counts',
         /(\d+) services (down|away)/.exec(history)?.[1] ?? 'none',
       );
-      const { changes } = JSON.parse((await request('/api/v1/state')).body);
-      const isKept = changes.some(({ kind }: { kind: string }) => kind === 'failed');
+      const isKept = (await request('/api/v1/history')).body.includes(' failed on ');
       run.record('the earlier failure is kept', isKept ? 'yes' : 'no');
     },
   }),

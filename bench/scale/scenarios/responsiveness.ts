@@ -1,5 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { listHistoryLines } from '../../../test/support/history-lines.ts';
 import { listIntegers } from '../fixtures.ts';
 import type { ScaleScenario } from '../scenario.ts';
 import { SimulatedProxmoxCluster } from '../simulated-proxmox.ts';
@@ -35,8 +36,10 @@ const concurrentPages: ScaleScenario = {
       (page) => page.status === 'fulfilled' && page.value.status === 200,
     );
     run.record('pages served', served.length);
-    const { changes } = JSON.parse((await exporter.fetch('/api/v1/state')).body);
-    const outages = changes.filter(({ kind }: { kind: string }) => kind === 'down');
+    const lines = listHistoryLines((await exporter.fetch('/api/v1/history')).body);
+    const outages = lines.filter(({ text }) =>
+      /not responding|Cannot connect/.test(text),
+    );
     run.record('false outages of Corosync in the history', outages.length);
   },
 };

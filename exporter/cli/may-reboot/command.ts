@@ -2,7 +2,6 @@ import {
   type InterruptedService,
   type LockReleaseResult,
   type RebootAnswer,
-  type RebootCommandInput,
   type RebootRequest,
   SERVICE_EFFECTS,
 } from '../../model/reboot.ts';
@@ -10,7 +9,6 @@ import { groupBy } from '../../util/group-by.ts';
 import { pluralize } from '../../util/text.ts';
 import {
   type ControlSocketFailure,
-  EmptyReplyError,
   explainControlSocketFailure,
   METRICS_ONLY_FAILURE,
   sendControlRequest,
@@ -29,23 +27,12 @@ export async function requestReboot(
   { node, dryRun, ...input }: RebootRequest,
   isMetricsOnly = false,
 ): Promise<RebootAnswer> {
-  // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
   const command = dryRun ? 'reboot-check' : 'may-reboot';
-  const send = (sent: RebootCommandInput): Promise<RebootAnswer> =>
-    sendControlRequest(stateDirectory, command, node, {
-      input: sent,
+  try {
+    return await sendControlRequest(stateDirectory, command, node, {
+      input,
       timeoutMs: REBOOT_TIMEOUT_MS,
     });
-  try {
-    const answer = await send(input).catch((error) => {
-      // Version 0.6.0, which may run until its restart, knows only requests without findings.
-      const hasObjection =
-        input.ceph || (input.corosyncTest?.outcome ?? 'accepted') !== 'accepted';
-      if (error instanceof EmptyReplyError && !hasObjection) return send({});
-      throw error;
-    });
-    // Version 0.6.0 does not say whether a refusal is permanent.
-    return answer.yes ? answer : { ...answer, permanent: answer.permanent === true };
   } catch (error) {
     const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
     const failure = explainControlSocketFailure(stateDirectory, error, isMetricsOnly);
@@ -84,7 +71,7 @@ export async function requestRelease(
 /**
  * Formats the output of `may-reboot`. The reason for a refusal is always one line. The reason
  * for an approval can be followed by one line per `ha-manager` command that stops a guest.
- * The Ansible playbooks of earlier releases run every line that starts with `ha-manager`, so
+ * The Ansible playbook runs every line that starts with `ha-manager`, so
  * no other line may start that way.
  */
 export function formatRebootAnswer(answer: RebootAnswer): string {

@@ -6,7 +6,7 @@ import { type ExporterConfig, namesNodesOrResources } from '../../config/config.
 import { ReloadingWebConfig } from '../../config/reloading-web-config.ts';
 import { AlertTimerStore } from '../../health/alert-store.ts';
 import { AlertTracker } from '../../health/alert-tracker.ts';
-import { bootId } from '../../history/clock.ts';
+import { bootId } from '../../history/clocks/clock.ts';
 import { HistoryStore } from '../../history/storing/store.ts';
 import { createExpressApp } from '../../http/app.ts';
 import { createWebServer } from '../../http/server.ts';

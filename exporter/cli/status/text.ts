@@ -296,9 +296,7 @@ function describeAlert(
   { alert, since, firesAt = '' }: FailingCheckJsonV1,
   { time }: StatusJsonV1,
 ): string {
-  if (alert === 'none') return '';
-  // An exporter before 0.8.0 sends no times.
-  if (since === undefined) return `, alert ${alert}`;
+  if (alert === 'none' || since === undefined) return '';
   const progress = {
     state: alert,
     since: Date.parse(since),

@@ -22,7 +22,6 @@ export const CorosyncCpgGroupIncomplete = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{node}', 'lacks a daemon'],
   needs: ['configuration', 'members', 'groups'],
   uses: ['localId'],
   find: findCpgGroupsMissingAMember,

@@ -1,14 +1,8 @@
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import {
-  CorosyncExporterHelperMissing,
-  CorosyncExporterHelperOutdated,
-} from '../common-checks.ts';
-import {
-  createOutdatedStatusHelperProblem,
-  explainMissingStatusHelper,
-} from '../helper-problems.ts';
+import { CorosyncExporterHelperMissing } from '../common-checks.ts';
+import { explainMissingStatusHelper } from '../helper-problems.ts';
 import type { DrbdCheckInputs } from './check-inputs.ts';
 import { findNextKernelProblems, reportModuleFault } from './module-problems.ts';
 import {
@@ -53,12 +47,10 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
       summary: 'Possible DRBD split brain on {resource}',
       impact:
         'Both nodes may have written independently. If so, the changes of one of them will have to be discarded.',
-      legacy: ['{resource}', 'might have a split brain'],
       rebootRefusal: { kind: 'harmful', permanent: true },
     },
     noData: {
       summary: 'No replica of {resource} is up to date',
-      legacy: ['{resource}', 'cannot be used'],
     },
   },
 );
@@ -74,7 +66,6 @@ export const DrbdBlocked = defineCheck({
   impact: 'The service that uses it hangs or gets I/O errors.',
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{resource}', 'cannot be used'],
   needs: ['status'],
   find: ({ status }, check) => findBlockedPrimaries(status, check),
 });
@@ -89,7 +80,6 @@ export const DrbdCannotPromote = defineCheck({
   summary: '{resource} cannot be promoted on {node}',
   impact: 'The service that uses it cannot fail over to {node}.',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{resource} on {node}', 'cannot be promoted'],
   needs: ['status'],
   find: ({ status }, check) => findBlockedSecondaries(status, check),
 });
@@ -108,7 +98,6 @@ export const DrbdQuorumAtRisk = defineCheck({
   summary: '{resource} has no DRBD quorum to spare',
   impact: 'If another of its nodes fails, DRBD can block all writes.',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{resource}', 'cannot lose another node'],
   needs: ['status'],
   find: ({ status }, check) => findQuorumRisks(status, check),
 });
@@ -127,7 +116,6 @@ export const DrbdSingleReplica = defineCheck({
     wayOut:
       'Add a replica of {resource}, or stop the service that uses it for the reboot.',
   },
-  legacy: ['{resource}', 'has only one copy'],
   needs: ['status'],
   find: ({ status }, check) => findSingleReplicas(status, check),
 });
@@ -150,21 +138,17 @@ export const DrbdCopyOld = defineCheckVariants(
   {
     outdated: {
       summary: '{resource} on {node} is not up to date',
-      legacy: ['{resource} on {node}', 'is not up to date'],
     },
     uncertain: {
       summary: '{resource} on {node} may be outdated',
-      legacy: ['{resource} on {node}', 'might be old'],
     },
     diskless: {
       summary: '{resource} on {node} has no disk',
       impact:
         'The data has one replica less, and {node} depends on the network for all I/O.',
-      legacy: ['{resource} on {node}', 'has no disk'],
     },
     disconnected: {
       summary: '{resource} on {node} is disconnected',
-      legacy: ['{resource} on {node}', 'is not connected'],
     },
   },
 );
@@ -177,7 +161,6 @@ export const DrbdReplicaMismatch = defineCheck({
   labels: ['resource', 'volume', 'node'],
   summary: '{resource} on {node} has out-of-sync blocks',
   impact: 'After a failover, the service could read different data.',
-  legacy: ['{resource} on {node}', 'differs'],
   rebootRefusal: { kind: 'harmful', permanent: true },
   needs: ['status', 'offlineNodes'],
   find: ({ status, offlineNodes }, check) =>
@@ -198,7 +181,6 @@ export const DrbdDown = defineCheck({
   perInstance: true,
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'unknown', permanent: false },
-  legacy: ['DRBD on {node}', 'does not answer'],
   needs: ['isResponding', 'localNode'],
   find: function* ({ isResponding, localNode }, check) {
     if (isResponding) return;
@@ -225,27 +207,9 @@ export const DrbdHelperMissing = defineCheck({
       {
         ...explainMissingStatusHelper(HELPER_UNIT),
         blocksRebootOf: 'all',
-        legacyAbout: `DRBD on ${localNode}`,
       },
     );
   },
-});
-
-/** Fails when drbd-status is from an older release than the exporter. */
-export const DrbdHelperOutdated = defineCheck({
-  ...CorosyncExporterHelperOutdated,
-  needs: ['status', 'localNode'],
-  find: ({ status, localNode }, check) =>
-    status.isHelperOutdated
-      ? [
-          createOutdatedStatusHelperProblem(
-            'drbd-status',
-            HELPER_UNIT,
-            localNode,
-            check,
-          ),
-        ]
-      : [],
 });
 
 /** Fails when DRBD is configured on the local node, but its kernel has no suitable module. */
@@ -272,7 +236,6 @@ export const DrbdKernelModuleMissing = defineCheck({
   summary: 'The next kernel of {node} lacks DRBD',
   impact: 'After a reboot, the replicas on {node} would be unavailable.',
   rebootRefusal: { kind: 'harmful', permanent: true },
-  legacy: ['{node}', 'would start without DRBD'],
   needs: ['currentReports', 'configuration', 'localNode'],
   find: ({ currentReports: peerReports, configuration, localNode }, check) =>
     findNextKernelProblems({ peerReports, configuration }, localNode, check),

@@ -10,10 +10,7 @@ export interface DrbdsetupResourceJson {
   readonly suspended: boolean;
   /** All I/O fails, because the node was a primary without quorum. */
   readonly 'force-io-failures'?: boolean;
-  /**
-   * The resource's DRBD quorum options, or null if DRBD's own quorum is off. Versions of
-   * drbd-status before 0.6.0 omit the key.
-   */
+  /** The resource's DRBD quorum options, or null if DRBD's own quorum is off. */
   readonly votes?: DrbdQuorumOptions | null;
   readonly devices: readonly DrbdsetupDeviceJson[];
   readonly connections: readonly DrbdsetupConnectionJson[];

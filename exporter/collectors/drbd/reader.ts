@@ -205,24 +205,18 @@ function parseResources(
   const hash = createHash('sha256');
   const resources: DrbdResource[] = [];
   let replicaCount = 0;
-  let lacksQuorumSettings = false;
   const isTooLarge = (): boolean =>
     resources.length > MAX_RESOURCES || replicaCount > MAX_REPLICAS;
-  const hasJson = forEachResourceInDrbdStatusFile(descriptor, frame, (status) => {
+  forEachResourceInDrbdStatusFile(descriptor, frame, (status) => {
     if (isTooLarge()) return;
     const resource = parseDrbdResource(status, names.local, resolvePeer);
     resources.push(resource);
     hash.update(JSON.stringify(resource));
     replicaCount += resource.replicas.length;
-    lacksQuorumSettings ||= status.votes === undefined;
   });
-  // Helpers before 0.6.0 wrote JSON for DRBD 9 only, and without the quorum settings.
-  const isHelperOutdated = !hasJson || lacksQuorumSettings;
   return {
-    content: isTooLarge()
-      ? 'tooLarge'
-      : { localNode: names.local, resources, isHelperOutdated },
-    contentHash: hash.update(`${isHelperOutdated}`).digest('hex'),
+    content: isTooLarge() ? 'tooLarge' : { localNode: names.local, resources },
+    contentHash: hash.digest('hex'),
     helperDigest: frame.digest,
   };
 }

@@ -134,7 +134,6 @@ function reportSplitBrain(
     {
       cause: `the connection from ${localNode} to ${nodes} is StandAlone, and their data differs`,
       command: `${formatDrbdadmStatusCommand(resource)}   # run it on both nodes before you choose which data to keep`,
-      legacyAbout: formatVolumeName(context),
     },
   );
 }
@@ -156,19 +155,9 @@ function reportReplicaFault(
       command,
       forSeconds: neverFires ? Infinity : undefined,
       blocksRebootOf: findIndispensableNodes(replica, context.replicas),
-      legacyAbout: `${formatVolumeName(context)} on ${node}`,
     },
   );
 }
-
-/**
- * Formats the name of a volume as `RESOURCE/VOLUME`, or as `RESOURCE` alone if the resource
- * has only one volume.
- */
-const formatVolumeName = ({ resource, volume, replicas }: ReplicatedVolume): string =>
-  replicas.length < resource.replicas.length
-    ? `${resource.name}/${volume}`
-    : resource.name;
 
 /** Lists the nodes that may hold the only current data while one replica is degraded. */
 function findIndispensableNodes(

@@ -33,8 +33,6 @@ export interface DrbdState {
   readonly localNode: string;
   /** The resources that are up on the local node. */
   readonly resources: readonly DrbdResource[];
-  /** The helper drbd-status is from an older release, so its output is incomplete. */
-  readonly isHelperOutdated: boolean;
 }
 
 /** A DRBD resource: a set of volumes that are replicated and promoted together. */

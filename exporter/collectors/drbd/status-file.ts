@@ -42,13 +42,13 @@ export function readDrbdStatusFileFrame(
 /**
  * Decodes the resources in the file that drbd-status writes, and passes them to `onResource`.
  * It works in batches, because the JSON of thousands of resources would not fit into the heap.
- * Returns false if the file has no JSON, and throws if that is malformed.
+ * Lines before the JSON are skipped. Throws if the JSON is missing or malformed.
  */
 export function forEachResourceInDrbdStatusFile(
   descriptor: number,
   { endOffset }: DrbdStatusFileFrame,
   onResource: (resource: DrbdsetupResourceJson) => void,
-): boolean {
+): void {
   const decoder = new StringDecoder();
   let hasJson = false;
   let pending = '';
@@ -64,8 +64,8 @@ export function forEachResourceInDrbdStatusFile(
     if (hasJson && offset + length < endOffset)
       pending = decodeCompleteResources(pending, onResource);
   }
-  if (hasJson) for (const resource of JSON.parse(pending)) onResource(resource);
-  return hasJson;
+  if (!hasJson) throw new Error('No JSON');
+  for (const resource of JSON.parse(pending)) onResource(resource);
 }
 
 /** Decodes all but the last resource of an unfinished JSON array, and returns the rest. */

@@ -77,21 +77,17 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
         'CorosyncStarved',
         'CorosyncNodeDroppingOut',
       ],
-      legacy: ['Corosync', 'loses packets'],
     },
     pair: {
       labels: ['link', 'node', 'node_id', 'peer'],
       summary: 'Link {link} between {peer} and {node} is unstable',
-      legacy: ['Link {link} between {peer} and {node}', 'loses packets'],
     },
     node: {
       summary: 'Link {link} of {node} is unstable',
-      legacy: ['Link {link} of {node}', 'loses packets'],
     },
     network: {
       labels: ['link'],
       summary: 'Link {link} is unstable between several nodes',
-      legacy: ['Link {link}', 'loses packets'],
     },
   },
 );
@@ -179,15 +175,12 @@ export const CorosyncLinkDown = defineCheckVariants(
     pair: {
       labels: ['link', 'node', 'node_id', 'peer'],
       summary: 'Link {link} between {peer} and {node} is down',
-      legacy: ['Link {link} between {peer} and {node}', 'is down'],
     },
     node: {
       summary: 'Link {link} of {node} is down',
-      legacy: ['Link {link} of {node}', 'is down'],
     },
     network: {
       summary: 'Link {link} is down between several nodes',
-      legacy: ['Link {link}', 'is down'],
     },
   },
 );
@@ -203,7 +196,6 @@ export const CorosyncRingFaulty = defineCheck({
   impact: 'The cluster works, but has lost network redundancy.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
-  legacy: ['Ring {ring}', 'is faulty'],
   needs: ['faultyRings'],
   *find({ faultyRings }, check) {
     for (const [ring, isFaulty] of faultyRings.entries()) {
@@ -230,7 +222,6 @@ export const CorosyncStarved = defineCheck({
   impact: 'A longer pause takes the node out of the cluster.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
-  legacy: ['{node}', 'had no CPU time for Corosync'],
   needs: ['configuration', 'events', 'time'],
   uses: ['localId'],
   find: findSchedulingDelays,

@@ -97,13 +97,6 @@ export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacema
       read: readOncePerStatus(sampleFailCounts),
     },
     {
-      name: 'pacemaker_resource_fail_count',
-      type: 'gauge',
-      help: 'Deprecated name of pacemaker_resource_failcount. Prometheus reserves the suffix _count for histograms and summaries.',
-      labelNames: ['resource', 'node'],
-      read: readOncePerStatus(sampleFailCounts),
-    },
-    {
       name: 'pacemaker_resource_last_start_timestamp_seconds',
       type: 'gauge',
       help: 'Unix time of the last start or promotion of the resource on the node, in seconds.',

@@ -24,7 +24,6 @@ export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
     { subject: 'fencing', judge: judgeFencingWithoutQuorum },
   ],
   judgedInputs: ['simulation', 'localPrediction'],
-  isProvenByTarget: true,
 };
 
 /**
@@ -90,8 +89,7 @@ function judgeSimulation(
     };
   // Only the exporter of the node itself has a simulation of its reboot.
   if (id !== localId) return SAFE;
-  if (state.reboot === undefined || state.reboot.isLegacy)
-    return refuseForOtherHelper(name, 'older');
+  if (state.reboot === undefined) return refuseForOtherHelper(name, 'older');
   return judgeOwnReboot(state.reboot, question);
 }
 

@@ -4,7 +4,6 @@ import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { ResourceObstacle } from './causes.ts';
 import type { ResourceFailureEvent } from './lookup.ts';
 import type { Cib } from './parse/cib.ts';
-import type { HostNodeByBundleContainer } from './parse/resources.ts';
 
 /** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */
 export interface CorosyncStateWithPacemaker extends CorosyncState {
@@ -16,9 +15,9 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
   readonly sbd?: readonly SbdDevice[] | undefined;
   /** The errors that crm_verify finds in the CIB. Undefined if it has not checked the CIB. */
   readonly crmVerifyErrors?: readonly string[] | undefined;
-  /** The settings of sbd on this node. Undefined with a pacemaker-status before 0.7.0. */
+  /** The settings of sbd on this node. Undefined if the helper has published none. */
   readonly sbdTimeouts?: SbdFileTimeouts | undefined;
-  /** Defined only while Pacemaker gives no status, and with a pacemaker-status since 1.3.0. */
+  /** Defined only while Pacemaker gives no status. */
   readonly savedServices?: SavedServices | undefined;
   readonly settings?: {
     /** Whether the setting `pacemaker.attributes` is set. */
@@ -27,13 +26,12 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
 }
 
 /**
- * What a status was parsed from, for the details that only /api/v1/state shows. The reader
+ * What a status was parsed from, for the metrics of ha_cluster_exporter. The reader
  * keeps the text and the CIB anyway, so the references cost no memory.
  */
 export interface PacemakerStatusSource {
   readonly statusXml: string;
   readonly cib: Cib;
-  readonly hosts: HostNodeByBundleContainer;
 }
 
 /** The timeouts in sbd's configuration file. Each is undefined if it is unset, or sbd does not run. */
@@ -109,10 +107,7 @@ export interface PacemakerState {
    */
   readonly resources: readonly PacemakerResource[];
   readonly findings?: readonly SimulatedResourceRisk[];
-  /**
-   * The result of simulating a reboot of the local node. Versions of pacemaker-status before
-   * 0.7.0 do not provide it.
-   */
+  /** The result of simulating a reboot of the local node. */
   readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
   readonly strayInstances?: readonly StrayInstance[];
@@ -307,8 +302,6 @@ export interface RebootSimulation {
    * pacemaker-status has written a state or a finding that this release does not know.
    */
   readonly state: (typeof REBOOT_SIMULATION_STATES)[number] | 'unrecognized';
-  /** It comes from pacemaker-status 0.7.0, which finds some risks, but proves nothing. */
-  readonly isLegacy?: boolean;
   /** In the state `running`: `shutdown`, `absence` or `return`. */
   readonly phase?: string | undefined;
   /** In the state `limit`: a clause that names the limit. */

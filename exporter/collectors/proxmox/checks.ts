@@ -73,7 +73,6 @@ export const ProxmoxQdeviceInCluster = defineCheck({
   impact: 'If {node} fails, the cluster loses its quorum.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'harmful', permanent: true },
-  legacy: ['{node}', 'must not fail'],
   needs: ['status', 'context'],
   needsToResolve: ['quorumMargins'],
   find: ({ status, context }, check) => checkQdeviceServer(status, context, check),
@@ -102,7 +101,6 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'harmful', permanent: true },
-  legacy: ['{node}', 'has an old copy of /etc/pve'],
   needs: ['hasHelper', 'isFilesystemStale', 'localNodeName'],
   find: function* ({ isFilesystemStale, localNodeName }, check) {
     if (!isFilesystemStale) return;
@@ -153,20 +151,16 @@ export const ProxmoxHaDown = defineCheckVariants(
       impact:
         'The state of the HA guests is unknown, and they may not be recovered after a failure.',
       blocksRebootOf: 'all',
-      legacy: ['Proxmox VE on {node}', 'does not answer'],
       rebootRefusal: { kind: 'unknown', permanent: false },
     },
     manager: {
       labels: [],
       summary: 'The HA manager is not active',
-      // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
-      blocksRebootOf: 'others',
-      legacy: ['HA', 'recovers nothing'],
+      blocksRebootOf: 'all',
     },
     lrm: {
       summary: 'pve-ha-lrm on {node} is not responding',
       impact: 'The HA manager cannot start guests on {node}.',
-      legacy: ['{node}', 'has no LRM'],
     },
   },
 );
@@ -181,7 +175,6 @@ export const ProxmoxNoQuorumMargin = defineCheck({
   summary: 'HA cannot survive the next node failure',
   impact: 'Quorum would be lost, and every node with HA guests could reset itself.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['HA', 'is not ready for a failure'],
   needs: ['status', 'context', 'quorumMargins'],
   find: ({ status, context }, check) =>
     isHaInUse(status) ? checkQuorumMargin(status, context, check) : [],
@@ -197,7 +190,6 @@ export const ProxmoxGuestLocked = defineCheck({
     'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{guest}', 'is locked'],
   needs: ['status'],
   find: ({ status }, check) => findLockedGuests(status.guests, check),
 });
@@ -211,7 +203,6 @@ export const ProxmoxGuestQueued = defineCheckVariants(
     labels: ['guest'],
     impact: 'The guest is not yet protected by HA.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    legacy: ['{guest}', 'waits for the HA manager'],
     needs: ['status'],
     find: ({ status }, check) => findQueuedGuests(status, check),
   },
@@ -236,7 +227,6 @@ export const ProxmoxGuestsOutsideHa = defineCheck({
   summary: '{node} runs guests outside HA',
   impact: 'These guests stay down if {node} fails.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'is in HA'],
   needs: ['status'],
   find: ({ status }, check) =>
     isHaInUse(status) ? findUnmanagedGuests(status, check) : [],
@@ -256,7 +246,6 @@ export const ProxmoxMaintenance = defineCheck({
   perInstance: true,
   blocksRebootOf: 'others',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{node}', 'is in maintenance'],
   needs: ['status', 'context'],
   find: ({ status, context }, check) =>
     findNodesOutOfService(status, context, 'maintenance', check),
@@ -277,7 +266,6 @@ export const ProxmoxNodeShuttingDown = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{node}', 'is shutting down'],
   needs: ['status', 'context'],
   find: ({ status, context }, check) =>
     findNodesOutOfService(status, context, 'shutdown', check),
@@ -300,27 +288,23 @@ export const ProxmoxGuestDown = defineCheckVariants(
     stopped: {
       // A guest on a node that has left the cluster can still be running there.
       summary: '{guest} is down or unreachable',
-      legacy: ['{guest}', 'is down'],
     },
     error: {
       summary: '{guest} is in the error state',
       impact:
         'Clients may be unable to use {guest}, and the HA manager no longer tries to start it.',
-      legacy: ['{guest}', 'is in error'],
     },
     starting: {
       pendingSeverity: 'warning',
       forSeconds: 15 * MINUTE_SECONDS,
       summary: '{guest} is still starting',
       blocksRebootOf: 'all',
-      legacy: ['{guest}', 'is starting'],
     },
     relocating: {
       pendingSeverity: 'warning',
       forSeconds: 15 * MINUTE_SECONDS,
       summary: '{guest} is down while it relocates',
       blocksRebootOf: 'all',
-      legacy: ['{guest}', 'is down'],
     },
   },
 );
@@ -340,7 +324,6 @@ export const ProxmoxFailoverNotReady = defineCheck({
     { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
   ],
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{guest}', 'cannot fail over'],
   needs: ['guestProblems'],
   find: ({ guestProblems }) => guestProblems,
 });
@@ -357,7 +340,6 @@ export const ProxmoxFailoverUnknown = defineCheck({
     'The guest might stay down if its node failed, and a reboot of that node is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'unknown', permanent: false },
-  legacy: ['{guest}', 'might not fail over'],
   needs: ['guestProblems'],
   find: ({ guestProblems }) => guestProblems,
 });

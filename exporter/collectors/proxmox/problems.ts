@@ -273,14 +273,12 @@ export function* findUnmanagedGuests(
     if (!online || !unmanaged) continue;
     const managed = countManagedGuests(state.guests)[name] ?? 0;
     const total = managed + unmanaged;
-    const share = managed === 0 ? 'no guest' : `${managed} of ${total} guests`;
     yield createProblem(
       check,
       { node: name },
       {
         cause: `HA manages ${managed} of ${total} ${pluralize('guest', total)}`,
         command: HA_STATUS_COMMAND,
-        legacyAbout: `${share} on ${name}`,
       },
     );
   }

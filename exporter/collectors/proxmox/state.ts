@@ -95,7 +95,7 @@ export interface ProxmoxNode {
   readonly state: string;
   /** The node's local resource manager (LRM), which starts the guests, is working. */
   readonly isLrmActive: boolean;
-  /** pvestatd no longer reports the node's guests and storages. Helpers before 0.8.0 do not say so. */
+  /** pvestatd no longer reports the node's guests and storages. */
   readonly isPvestatdSilent?: boolean;
   /**
    * How many running HA guests would stop if the node lost quorum and its watchdog reset

@@ -10,7 +10,7 @@ import {
 } from '../../model/event.ts';
 import { MANUAL_CONFIRMATION } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
-import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../exchanging/clock-offset.ts';
+import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../clocks/clock-offset.ts';
 
 /** A node of the cluster, for matching the events that identify nodes by name. */
 export interface KnownNode {
@@ -319,7 +319,7 @@ function hasExecutorRestarted(
 const hasOnFailFence = (event: ClusterEvent): boolean =>
   event.kind === 'failed' && event.causesFencing === true;
 
-/** Events of earlier releases have no `task`, but the reason has always begun with it. */
+/** Events that were stored before format 3 have no `task`, but the reason has always begun with it. */
 const isFailedStop = (event: ClusterEvent): boolean =>
   event.kind === 'failed' && event.reason.startsWith('stop:');
 

@@ -1,8 +1,8 @@
 import type { AbsenceEvidence, NodeDepartureKind } from '../../model/absence.ts';
 import type { ShutdownAnnouncer } from '../../model/event.ts';
-import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
-import type { StallPercentByResource } from '../recording/psi.ts';
-import type { FractionalRingSequence } from '../ring-position.ts';
+import type { StallPercentByResource } from '../../model/membership-record.ts';
+import type { FractionalRingSequence } from '../../model/ring-position.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from '../clocks/clock-offset.ts';
 import {
   hasRingOutlastedRejoinGrace,
   wereOtherNodesSplitWithoutQuorum,

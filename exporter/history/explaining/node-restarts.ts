@@ -1,4 +1,4 @@
-import type { MembershipRecord } from '../membership-record.ts';
+import type { MembershipRecord } from '../../model/membership-record.ts';
 import {
   createRingHasMemberPredicate,
   getRecordEnd,

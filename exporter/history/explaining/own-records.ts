@@ -1,7 +1,7 @@
 // Reads from a node's own membership records what happened to it while it was absent.
 
 import type { AbsenceEvidence } from '../../model/absence.ts';
-import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from '../clocks/clock-offset.ts';
 import type { RingWithNodeRecord } from './node-restarts.ts';
 import type { ReconstructedRing } from './rings.ts';
 

@@ -4,7 +4,6 @@ import {
   isNodeFailure,
   type NodeFailureEvent,
 } from '../../model/event.ts';
-import { WHY_BY_OWN_RECORD } from './derive-events.ts';
 
 /** Marks each absence for which the node's Corosync has reported that it was not scheduled. */
 export function markPausedNodes(
@@ -17,7 +16,6 @@ export function markPausedNodes(
     delays.some((delay) => explainsAbsence(delay, event))
       ? {
           ...event,
-          why: WHY_BY_OWN_RECORD.paused,
           evidence: { ...event.evidence, ownRecord: 'paused' },
         }
       : event,

@@ -8,9 +8,10 @@ import {
   type PeriodWithoutQuorum,
   type QuorumPeriodsByEvent,
 } from '../../model/event.ts';
+import type { MembershipRecord } from '../../model/membership-record.ts';
 import type { Node } from '../../model/node.ts';
-import { bootId } from '../clock.ts';
-import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../exchanging/clock-offset.ts';
+import { bootId } from '../clocks/clock.ts';
+import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../clocks/clock-offset.ts';
 import { createPastNodeResolver } from '../explaining/node-names.ts';
 import type { RingWithNodeRecord } from '../explaining/node-restarts.ts';
 import {
@@ -20,7 +21,6 @@ import {
   reconstructRingsFromRecords,
   ringsShareABootId,
 } from '../explaining/rings.ts';
-import type { MembershipRecord } from '../membership-record.ts';
 
 /** How far apart the nodes can lose quorum for the cluster's loss to have one beginning. */
 const MAX_START_SPREAD_MS = 2_000;

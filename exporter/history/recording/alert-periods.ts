@@ -2,7 +2,7 @@ import { CorosyncNodeWithoutQuorum } from '../../corosync/checks.ts';
 import { getEventId } from '../../formats/event-id.ts';
 import type { AlertPeriodEvent, ClusterEvent } from '../../model/event.ts';
 import { type Alert, formatProblemSummary } from '../../model/problem.ts';
-import { bootId } from '../clock.ts';
+import { bootId } from '../clocks/clock.ts';
 import type { HistoryStore } from '../storing/store.ts';
 
 /** How long an alert must be gone for its period to end, so that flapping is one period. */

@@ -1,10 +1,27 @@
 import { type CpgEvent, CpgReason } from '../../../src/index.ts';
+import type { NodeDepartureObservation } from '../../model/membership-record.ts';
 import type { RebootLockState } from '../../model/peers.ts';
 import type { JoinedRing, RingJoinListener } from '../../model/ring.ts';
 import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../../util/deadline.ts';
 import { log } from '../../util/log.ts';
-import type { EventHistory } from '../history.ts';
-import type { NodeDepartureObservation } from '../membership-record.ts';
+import type { MembershipChange } from './membership-log.ts';
+
+/** The membership that the history last recorded for the local node. */
+export interface LastRecordedMembership {
+  readonly members: readonly number[];
+  /**
+   * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync had received
+   * when the membership began.
+   */
+  readonly shutdownCount: number | undefined;
+}
+
+/** The part of the event history that a `CleanShutdownDetector` reads and writes. */
+export interface MembershipRecorder {
+  readonly currentMembership: LastRecordedMembership | undefined;
+  recordMembership(entry: MembershipChange): void;
+  getNodeServices(nodeId: number): readonly string[] | undefined;
+}
 
 /**
  * The longest time between an exporter leaving the CPG group and its node leaving the cluster
@@ -24,7 +41,7 @@ const MAX_READ_RETRIES = 10;
  *   leaves the ring.
  */
 export class CleanShutdownDetector implements RingJoinListener {
-  readonly #history: EventHistory;
+  readonly #history: MembershipRecorder;
   readonly #getRebootLock: () => RebootLockState;
   readonly #readShutdownCount: TaskWithDeadline<number | undefined>;
   /**
@@ -41,7 +58,7 @@ export class CleanShutdownDetector implements RingJoinListener {
    * it started.
    */
   constructor(
-    history: EventHistory,
+    history: MembershipRecorder,
     readShutdownCount: () => Promise<number | undefined>,
     getRebootLock: () => RebootLockState,
   ) {

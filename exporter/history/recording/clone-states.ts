@@ -7,8 +7,8 @@ import {
 import type { HaService } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
-import { bootId } from '../clock.ts';
-import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../exchanging/clock-offset.ts';
+import { bootId } from '../clocks/clock.ts';
+import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../clocks/clock-offset.ts';
 import { type CloneTrace, traceClones } from '../incidents/clone-outages.ts';
 import { MAX_STATUS_DELAY_MS } from './missed-recoveries.ts';
 

@@ -1,20 +1,18 @@
-import { isLegacyPeerReportingOwnFailure } from '../../compat/departures.ts';
 import { getEventId, getFailureIds } from '../../formats/event-id.ts';
-import type { ParsedPeerHistory } from '../../formats/history-message.ts';
 import {
   type AlertPeriodEvent,
   type ClusterEvent,
   isNodeDeparture,
-  isNodeFailure,
   type RingTime,
 } from '../../model/event.ts';
 import { addFencingEvidence, getFencingEvidence } from '../../model/fencing-reason.ts';
+import { getRingId } from '../../model/membership-record.ts';
 import type { Node } from '../../model/node.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
-import { bootId } from '../clock.ts';
-import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
-import { PeerClockOffsetEstimator } from '../exchanging/peer-clocks.ts';
-import { getRingId } from '../membership-record.ts';
+import type { ReceivedPeerHistory } from '../../model/shared-history.ts';
+import { bootId } from '../clocks/clock.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from '../clocks/clock-offset.ts';
+import { PeerClockOffsetEstimator } from '../clocks/peer-clocks.ts';
 import type { HistoryStore } from '../storing/store.ts';
 
 /** How far a peer's clock must be behind the local one to be considered slow. */
@@ -114,27 +112,14 @@ export class ObservedEventRecorder {
   }
 
   /** Records the new events in a peer's message. `now` is the time on the local clock. */
-  merge(peer: Node, message: ParsedPeerHistory, now: number): void {
+  merge(peer: Node, message: ReceivedPeerHistory, now: number): void {
     const { id, name } = peer;
-    const { sentAt, receivedAtMonotonicMs: receivedAt } = message;
-    if (sentAt !== undefined) {
-      const arrivedAt =
-        receivedAt === undefined ? now : Date.now() - (performance.now() - receivedAt);
-      this.peerClocks.addSample(
-        peer,
-        message,
-        sentAt - arrivedAt,
-        receivedAt ?? performance.now(),
-      );
-    }
-    const lagMs = sentAt === undefined ? 0 : -this.peerClocks.getOffsetMs(name);
+    this.peerClocks.measure(peer, message, now);
+    const lagMs = message.sentAt === undefined ? 0 : -this.peerClocks.getOffsetMs(name);
     this.#import(
       message.events,
       (event) => {
-        const isAccepted = isNodeFailure(event)
-          ? isLegacyPeerReportingOwnFailure(event, id, message)
-          : isEventSentToPeers(event);
-        if (!isAccepted) return undefined;
+        if (!isEventSentToPeers(event)) return undefined;
         // Pacemaker reports the same operations and fencing on every node, so they have no observer.
         const isClusterWide = 'resource' in event || event.kind === 'fenced';
         if (isClusterWide && !event.clock) return event;
@@ -189,11 +174,11 @@ export class ObservedEventRecorder {
     if (this.#store.findEvent(withTask)) return { ...event, id: withTask };
     const first = this.#store.findEvent(plain);
     if (first?.kind !== 'failed') return event;
-    // Versions before 0.8.0 record no task.
+    // Events that were stored before format 3 have no task.
     return { ...event, id: first.task && first.task !== event.task ? withTask : plain };
   }
 
-  /** Adds the reason for a fencing to a known event. A peer of an earlier release sends none. */
+  /** Adds the reason for a fencing to a known event. Only one node may know it. */
   #addFencingReason(event: ClusterEvent): void {
     const stored = this.#store.findEvent(getEventId(event));
     if (!stored) return;
@@ -253,7 +238,6 @@ export function isEventSentToPeers(event: ClusterEvent): boolean {
     case 'alert':
     case 'operator':
     case 'pause':
-    case 'loss':
     case 'links':
       return true;
     default:

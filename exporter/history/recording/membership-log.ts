@@ -1,10 +1,6 @@
 import { uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { serializeMembershipRecord } from '../../formats/membership-record.ts';
-import type { Node } from '../../model/node.ts';
-import type { JoinedRing } from '../../model/ring.ts';
-import { bootId, journalBootId } from '../clock.ts';
-import { WATCHDOG_LAG_MS } from '../explaining/own-records.ts';
 import {
   extendRecordDurationToNow,
   getMembershipRecordKey,
@@ -12,11 +8,15 @@ import {
   isRecordedByLocalNode,
   type MembershipRecord,
   type NodeDepartureObservation,
-} from '../membership-record.ts';
+} from '../../model/membership-record.ts';
+import type { Node } from '../../model/node.ts';
+import type { JoinedRing } from '../../model/ring.ts';
 import {
   advanceRingSequenceForQuorumChange,
   getRingSequence,
-} from '../ring-position.ts';
+} from '../../model/ring-position.ts';
+import { bootId, journalBootId } from '../clocks/clock.ts';
+import { WATCHDOG_LAG_MS } from '../explaining/own-records.ts';
 import type { HistoryStore } from '../storing/store.ts';
 import { readPressureStallPercentages } from './psi.ts';
 

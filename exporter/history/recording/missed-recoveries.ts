@@ -1,7 +1,7 @@
 import { type ClusterEvent, listAffectedResourceIds } from '../../model/event.ts';
 import type { HaService } from '../../model/service.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
-import { bootId } from '../clock.ts';
+import { bootId } from '../clocks/clock.ts';
 
 /** How long a status can still show a resource as running after it went down. */
 export const MAX_STATUS_DELAY_MS = 30_000;

@@ -1,7 +1,5 @@
 import { readFileSync } from 'node:fs';
-
-/** The percentage of time in which tasks stalled, by the resource that they waited for. */
-export type StallPercentByResource = Readonly<Record<string, number>>;
+import type { StallPercentByResource } from '../../model/membership-record.ts';
 
 const MIN_STALL_PERCENT = 30;
 

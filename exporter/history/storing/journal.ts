@@ -1,6 +1,5 @@
-import { open, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { log } from '../../util/log.ts';
+import { replaceFile, writeAndSync } from '../../util/replace-file.ts';
 
 /** The file is rewritten after this many characters have been appended. */
 const REWRITE_THRESHOLD = 512 * 1024;
@@ -97,28 +96,8 @@ export class DurableAppendOnlyFile {
     this.#pendingWrite = undefined;
   }
 
-  async #rewrite(): Promise<void> {
-    const temporaryPath = `${this.#path}.new`;
+  #rewrite(): Promise<void> {
     this.#appendBudget = REWRITE_THRESHOLD;
-    try {
-      await writeAndSync(temporaryPath, 'w', this.#getFullText());
-    } catch (error) {
-      // A partial copy would keep the last free space, which Corosync needs too.
-      await rm(temporaryPath, { force: true }).catch(() => {});
-      throw error;
-    }
-    await rename(temporaryPath, this.#path);
-    // The rename is durable only after the directory has been synced.
-    await writeAndSync(dirname(this.#path), 'r');
-  }
-}
-
-async function writeAndSync(path: string, flags: string, text?: string): Promise<void> {
-  const file = await open(path, flags, 0o640);
-  try {
-    if (text) await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
+    return replaceFile(this.#path, this.#getFullText());
   }
 }

@@ -3,9 +3,9 @@ import {
   type HistoryFileContents,
   parseHistoryFile,
 } from '../../formats/history-file.ts';
+import { getMembershipRecordKey } from '../../model/membership-record.ts';
 import { log } from '../../util/log.ts';
-import { bootId } from '../clock.ts';
-import { getMembershipRecordKey } from '../membership-record.ts';
+import { bootId } from '../clocks/clock.ts';
 
 // The retention limits keep a history file well below these. A larger one would exhaust the
 // heap, or take minutes to evaluate.

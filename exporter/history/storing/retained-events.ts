@@ -2,6 +2,7 @@ import { getEventId } from '../../formats/event-id.ts';
 import {
   type AlertPeriodEvent,
   type ClusterEvent,
+  createGeneralEvictionNote,
   getEventImportance,
 } from '../../model/event.ts';
 import { groupBy } from '../../util/group-by.ts';
@@ -18,14 +19,6 @@ const MAX_RECENT_EVENTS = 1_000;
 const MAX_PRESERVED_EVENTS = 500;
 /** The importance, on the scale of `getEventImportance`, from which an event is kept longer. */
 const PROTECTED_IMPORTANCE = 3;
-
-/** Creates the note that events which are not about a resource are missing up to a time. */
-export const createGeneralEvictionNote = (time: number): ClusterEvent => ({
-  id: 'evicted',
-  time,
-  kind: 'evicted',
-  isGeneral: true,
-});
 
 /**
  * The stored events, limited in number. Resource events have a limit of their

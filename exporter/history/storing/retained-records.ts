@@ -1,4 +1,4 @@
-import type { MembershipRecord } from '../membership-record.ts';
+import type { MembershipRecord } from '../../model/membership-record.ts';
 
 const MAX_RECORDS = 1_000;
 const MAX_RESOURCE_NAMES_IN_RECORDS = 100_000;

@@ -8,16 +8,16 @@ import {
   parseHistoryFile,
 } from '../../formats/history-file.ts';
 import type { ClusterEvent } from '../../model/event.ts';
-import { withDeadline } from '../../util/deadline.ts';
-import { log } from '../../util/log.ts';
-import { memoizeLast } from '../../util/memoize.ts';
-import { bootId, ClockStepDetector } from '../clock.ts';
 import {
   extendRecordDurationToNow,
   getMembershipRecordKey,
   isRecordedByLocalNode,
   type MembershipRecord,
-} from '../membership-record.ts';
+} from '../../model/membership-record.ts';
+import { withDeadline } from '../../util/deadline.ts';
+import { log } from '../../util/log.ts';
+import { memoizeLast } from '../../util/memoize.ts';
+import { bootId, ClockStepDetector } from '../clocks/clock.ts';
 import { DurableAppendOnlyFile, RETRY_INTERVAL_MS } from './journal.ts';
 import { loadHistoryFile } from './load-file.ts';
 import { SizeLimitedEventCollection } from './retained-events.ts';

@@ -18,7 +18,7 @@ import {
 export interface HistoryJsonV1 extends ReportOriginJsonV1 {
   /** When the exporter began to record events. */
   readonly recordedSince: string;
-  /** No event has been evicted since this time. Absent before version 0.9.0. */
+  /** No event has been evicted since this time. */
   readonly completeSince?: string;
   /** Why the history is not being recorded or saved, if so. */
   readonly error?: string | undefined;
@@ -40,7 +40,7 @@ export interface IncidentJsonV1 {
   readonly offlineNodes: readonly string[];
   /** The reporting node has no quorum, so `offlineNodes` may be running. Absent if not. */
   readonly unreachable?: true | undefined;
-  /** The losses of quorum whose duration is known, oldest first. Absent up to version 1.1.0. */
+  /** The losses of quorum whose duration is known, oldest first. */
   readonly quorumLosses?: readonly QuorumLossJsonV1[];
   readonly downtimes: readonly {
     readonly service: string;

@@ -92,7 +92,7 @@ function judgeOtherNode(
       unproven,
       permanent: false,
     };
-  // Without a report, the version of that exporter is unknown.
+  // Only the exporter on that node can ask Ceph about its daemons.
   if (peerReports[nodeId] === undefined)
     return {
       kind: 'unknown',
@@ -102,13 +102,5 @@ function judgeOtherNode(
       unproven,
       permanent: false,
     };
-  if (peerReports[nodeId].checksCeph) return SAFE;
-  return {
-    kind: 'unknown',
-    code: 'CephExporterTooOld',
-    reason: `This cluster runs Ceph, and the exporter on ${name} is too old to ask Ceph.`,
-    nextStep: `Upgrade corosync-exporter on ${name}, which needs no reboot.`,
-    unproven,
-    permanent: true,
-  };
+  return SAFE;
 }

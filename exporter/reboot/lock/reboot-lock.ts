@@ -147,18 +147,15 @@ export class RebootLock {
 
   /**
    * Asks the exporters on all members whether a node may reboot, without taking the lock.
-   * Resolves to the reason for a refusal, or to undefined. Exporters before 0.7.0 take no
-   * part.
+   * Resolves to the reason for a refusal, or to undefined.
    */
-  async dryRun(
+  dryRun(
     nodeId: number,
     members: readonly number[],
     options: LockRequestOptions = {},
   ): Promise<RebootRefusal | undefined> {
     const request = { kind: 'dryRun', requestId: randomUUID(), nodeId } as const;
-    return (
-      (await this.#askAll(request, members, options)) ?? this.#refuseUnaskedNode(nodeId)
-    );
+    return this.#askAll(request, members, options);
   }
 
   /**
@@ -193,7 +190,6 @@ export class RebootLock {
         yes: false,
         reason: `The reboot lock was not released: ${name} holds it, and that node or its exporter is offline, so it may be rebooting. If you are sure that it is not, add --force.`,
       };
-    // These are the messages that withdraw a request, so version 0.6.0 follows them too.
     for (const { requestId } of claims)
       if (!(await this.#send({ kind: 'release', requestId }))) break;
     // Another node can take the lock meanwhile.
@@ -219,8 +215,8 @@ export class RebootLock {
    */
   async handOver(): Promise<boolean> {
     const { claims, releasedIds } = this.#getState();
-    // Each message is complete and fits into a datagram, because the version of an exporter
-    // that has just joined is unknown, and an older one cannot join pieces.
+    // Each message is complete and fits into a datagram, because an exporter that joins
+    // between two pieces could not use them.
     for (let i = 0; i < claims.length; i += CLAIMS_PER_HANDOVER) {
       const some = claims.slice(i, i + CLAIMS_PER_HANDOVER);
       if (!(await this.#send({ kind: 'handover', claims: some, releasedIds: [] })))
@@ -304,8 +300,7 @@ export class RebootLock {
     { judge, acceptsUnknown, onVerdict }: LockRequestOptions,
   ): Promise<RebootRefusal | undefined> {
     const replies = new Map<number, RebootVerdict>();
-    const findMissing = () =>
-      members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
+    const findMissing = () => members.find((id) => !replies.has(id));
     const isRefused = () => [...replies.values()].some(isFinalRefusal);
     const { requestId, nodeId } = request;
     this.#openRequests.set(requestId, { nodeId, judge, details: new Map(), replies });
@@ -352,37 +347,6 @@ export class RebootLock {
   }
 
   /**
-   * Whether to wait for a reply from the exporter on a node. False if that exporter is too
-   * old to understand the request.
-   */
-  #expectsReply(nodeId: number, { kind }: LockRequest): boolean {
-    const report = this.#options.getPeerReport(nodeId);
-    if (report === undefined) return true;
-    return kind === 'dryRun'
-      ? report.answersDryRun === true
-      : report.answersLockRequests === true;
-  }
-
-  /**
-   * Refuses a dry run if the node to reboot runs exporter version 0.6.0, which ignores dry
-   * runs. Some reboot blockers are known only on that node, so an approval would be
-   * unreliable.
-   */
-  #refuseUnaskedNode(nodeId: number): RebootRefusal | undefined {
-    const report = this.#options.getPeerReport(nodeId);
-    if (!report || report.answersDryRun || !report.answersLockRequests)
-      return undefined;
-    const { name } = this.#options.resolveNode(nodeId);
-    return {
-      kind: 'harmful',
-      code: 'ExporterTooOld',
-      reason: `Cannot check the reboot: the exporter on ${name} is too old for a dry run.`,
-      nextStep: 'Upgrade it, or ask without a dry run, which takes the lock.',
-      permanent: true,
-    };
-  }
-
-  /**
    * Checks that a request that every exporter has approved still holds the lock, and that no
    * other node holds it too. Returns a refusal otherwise.
    */
@@ -423,13 +387,12 @@ export class RebootLock {
   ): void {
     const request = this.#openRequests.get(requestId);
     if (request === undefined) return;
-    const { getPeerReport, resolveNode } = this.#options;
+    const { resolveNode } = this.#options;
     const details = request.details.get(senderId);
     if (refusal === undefined) {
       // An approval without the list of interrupted services would hide them.
-      const owesDetails =
-        senderId === request.nodeId && getPeerReport(senderId)?.provesReboots;
-      if (details || !owesDetails) request.replies.set(senderId, details ?? SAFE);
+      if (details || senderId !== request.nodeId)
+        request.replies.set(senderId, details ?? SAFE);
     } else if (details && details.kind !== 'safe')
       request.replies.set(senderId, details);
     else
@@ -467,30 +430,24 @@ export class RebootLock {
       if (verdict.kind !== 'harmful') await saved;
     }
     own?.details.set(requesterId, verdict);
-    await this.#sendVerdict(requestId, verdict, own ? undefined : requesterId);
+    await this.#sendVerdict(requestId, verdict, own === undefined);
   }
 
-  /** Sends a reply. If `peerId` has asked, a message with the whole verdict precedes it. */
+  /** Sends a reply. If a peer has asked, a message with the whole verdict precedes it. */
   async #sendVerdict(
     requestId: string,
     verdict: RebootVerdict,
-    peerId: number | undefined,
+    isForPeer: boolean,
   ): Promise<void> {
-    const report =
-      peerId === undefined ? undefined : this.#options.getPeerReport(peerId);
-    const isOlderPeer = report !== undefined && !report.provesReboots;
     let refusal = verdict.kind === 'safe' ? undefined : verdict;
     const hasDetails = refusal !== undefined || verdict.services !== undefined;
-    if (peerId !== undefined && !isOlderPeer && hasDetails)
+    if (isForPeer && hasDetails)
       if (!(await this.#send({ kind: 'verdict', requestId, verdict })))
         refusal ??= NOT_SENT;
     await this.#send({
       kind: 'reply',
       requestId,
-      refusal:
-        refusal && isOlderPeer
-          ? `${refusal.reason} Next step: ${refusal.nextStep}`
-          : refusal?.reason,
+      refusal: refusal?.reason,
       permanent: refusal?.permanent,
     });
   }

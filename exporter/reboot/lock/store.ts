@@ -1,5 +1,4 @@
 import { readFileSync, statSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -10,6 +9,7 @@ import {
 } from '../../formats/lock-file.ts';
 import type { ActiveAndReleasedLockClaims } from '../../formats/lock-messages.ts';
 import { log } from '../../util/log.ts';
+import { replaceFile } from '../../util/replace-file.ts';
 
 /** Keeps what an exporter knows about the reboot lock across its restarts. */
 export interface RebootLockStore {
@@ -75,8 +75,7 @@ export class RebootLockFileStore implements RebootLockStore {
 
   async #write(state: ActiveAndReleasedLockClaims): Promise<void> {
     try {
-      await writeFile(`${this.#file}.new`, encodeLockFile(state, this.#readNow()));
-      await rename(`${this.#file}.new`, this.#file);
+      await replaceFile(this.#file, encodeLockFile(state, this.#readNow()));
     } catch {
       // The event history is on the same disk, and already logs that it is unwritable.
     }

@@ -28,7 +28,7 @@ test.each([
   ['no two nodes send the same kind of hash', 'x- -a', []],
   ['all nodes send both hashes', 'xx aa aa', ['1/2']],
   ['one node lacks the whole hash', 'xx aa -a', ['1/2']],
-  ['one node has release 1.0.0', 'xx aa a-', ['1/2']],
+  ['one node sends no hash of the known keys', 'xx aa a-', ['1/2']],
   ['each other node sends only one hash', 'xx -a a-', ['1/2']],
   ['only one node can be compared with the wrong one', 'x- aa -a', ['1/2']],
   ['only an unknown key differs', 'xa -a aa aa', ['1/3']],

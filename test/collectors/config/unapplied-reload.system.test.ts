@@ -2,6 +2,7 @@ import { copyFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, seesAllPeers } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
+import { readPendingChanges } from './pending-changes.ts';
 
 let lab: Lab;
 let exporters: Exporter[];
@@ -10,12 +11,6 @@ beforeAll(async () => {
   exporters = await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
-
-/** Reads the pending changes that the exporter on a node has found there. */
-async function readPendingChanges(nodeid: number): Promise<unknown> {
-  const { body } = await (exporters[nodeid - 1] as Exporter).scrape('/api/v1/state');
-  return JSON.parse(body).unread?.sort();
-}
 
 async function restartExporter(nodeid: number): Promise<void> {
   await exporters[nodeid - 1]?.stop('SIGTERM');
@@ -38,24 +33,24 @@ test('what a reload does not apply blocks the reboot until it is undone', async 
   await reload((text) => text + PORT + OPTIONS);
   const { stdout } = await lab.exec(1, 'corosync-cmapctl', ['totem.', 'quorum.']);
   for (const key of keys) expect(stdout).toContain(key);
-  await expect.poll(() => readPendingChanges(1)).toEqual(keys);
+  await expect.poll(() => readPendingChanges(exporters[0])).toEqual(keys);
 
   await restartExporter(1);
-  await expect.poll(() => readPendingChanges(1)).toEqual(keys);
+  await expect.poll(() => readPendingChanges(exporters[0])).toEqual(keys);
   const mayReboot = async () =>
     (await exporters[0]?.scrape('/api/v1/may-reboot?node=node1'))?.body;
   await expect.poll(mayReboot).toMatch(/Do not reboot node1.*unapplied changes/);
 
   await reload((text) => text.replace(PORT + OPTIONS, ''));
   for (const { nodeid } of lab.nodes)
-    await expect.poll(() => readPendingChanges(nodeid)).toEqual([]);
+    await expect.poll(() => readPendingChanges(exporters[nodeid - 1])).toEqual([]);
 });
 
 test('a tie breaker that votequorum would disable anyway is not a change', async () => {
   // With three votes, the tie breaker needs wait_for_all.
   await reload((text) => `${text}quorum {\n  auto_tie_breaker: 1\n}\n`);
   await restartExporter(1);
-  await expect.poll(() => readPendingChanges(1)).toEqual([]);
+  await expect.poll(() => readPendingChanges(exporters[0])).toEqual([]);
 });
 
 test('the file that Corosync was started with is compared, also without root', async () => {
@@ -73,5 +68,5 @@ test('the file that Corosync was started with is compared, also without root', a
   const user = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups', ...caps];
   exporters[2] = new Exporter(lab, 3, {}, user);
   await exporters[2].scrapeUntil(seesAllPeers(lab));
-  await expect.poll(() => readPendingChanges(3)).toEqual(['token']);
+  await expect.poll(() => readPendingChanges(exporters[2])).toEqual(['token']);
 });

@@ -2,8 +2,7 @@ import { chmodSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, seesAllPeers } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
-
-// Node1 runs 1.0.0, which lists the keys of cmap, and is the oracle for the other nodes.
+import { readPendingChanges } from './pending-changes.ts';
 
 const HEURISTIC = 'quorum {\ndevice {\nheuristics {\nexec_ping: true\n}\n}\n}\n';
 const MISSPELT = 'totem {\ntokn: 5000\n}\n';
@@ -18,7 +17,7 @@ beforeAll(async () => {
     nodes: 3,
     configure: (text) => text + HEURISTIC + MISSPELT + KNOWN,
   });
-  exporters = await Exporter.startOnAllNodes(lab, undefined, ['1.0.0']);
+  exporters = await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -48,8 +47,9 @@ async function restartExporter(nodeid: number, prefix: string[] = []): Promise<v
 
 async function expectSameResults(unread: string[], hasHash = true): Promise<void> {
   const read = async (nodeid: number) => {
-    const state = await readJson(nodeid, '/api/v1/state');
-    return { unread: state.unread?.sort(), hash: state.configuration?.hash };
+    const exporter = exporters[nodeid - 1] as Exporter;
+    const hash = (await exporter.scrape()).value('corosync_config_hash');
+    return { unread: await readPendingChanges(exporter), hash };
   };
   await expect
     .poll(() => read(1), { interval: 500 })
@@ -59,9 +59,8 @@ async function expectSameResults(unread: string[], hasHash = true): Promise<void
 
 /** Lists the nodes for which CorosyncConfigDiffers fails, once this node has all reports. */
 async function listDiffering(nodeid: number): Promise<string[] | undefined> {
-  const { views = {} } = await readJson(nodeid, '/api/v1/state');
-  if (Object.keys(views).length < 3) return undefined;
   const { body } = await (exporters[nodeid - 1] as Exporter).scrape('/api/v1/status');
+  if (body.includes('No report has arrived')) return undefined;
   const found = body.matchAll(/The Corosync configuration of (\w+) differs/g);
   return [...new Set(Array.from(found, ([, name = '']) => name))];
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
-import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { groupProblemsIntoMessages } from '../../../exporter/health/messages.ts';
 import {
   formatProblemSummary,
   needsOperatorAction,
 } from '../../../exporter/model/problem.ts';
+import { formatSubject } from '../../../exporter/model/subject.ts';
 import {
   buildDrbdCluster,
   buildDrbdResource,
@@ -323,7 +323,7 @@ test.each(['Outdated', 'Inconsistent'])(
   },
 );
 
-test('a primary without any up-to-date replica raises both critical alerts of 0.5.0', () => {
+test('a primary without any up-to-date replica raises both critical alerts', () => {
   const disk = 'Diskless';
   expect(
     listFailingChecks(
@@ -338,23 +338,6 @@ test('a split brain with two peers is one problem', () => {
   );
   expect(listFailingChecks(state)).toEqual(['DrbdNoCompleteCopy.splitBrain']);
   expect(listDrbdProblems(state)[0]?.cause).toContain('node2 and node3');
-});
-
-test('the output of an older drbd-status is reported, and blocks all reboots', () => {
-  const { votes, ...withoutVotes } = buildDrbdResource({ node2: {} }) as Record<
-    string,
-    unknown
-  >;
-  const drbd9 = `since 1 db 0 node2\n${JSON.stringify([withoutVotes])}`;
-  // For DRBD 8.4, release 0.5.0 wrote the content of /proc/drbd.
-  const drbd84 = 'version: 8.4.11\n 0: cs:Connected';
-  for (const text of [drbd9, drbd84]) {
-    writeHelperOutput(text);
-    expect(listFailingChecks(readClusterState())).toEqual([
-      'CorosyncExporterHelperOutdated node1',
-    ]);
-    expect(formatRebootableNodes(readClusterState())).toBe('');
-  }
 });
 
 test('any node may reboot while two of three replicas are up to date', () => {
@@ -381,17 +364,15 @@ test('the replica of an offline node raises no second alert, but blocks a reboot
   ]);
 });
 
-test('legacy labels number the volumes if there are several, and one cause is one message', () => {
+test('each volume is a problem, and one cause is one message', () => {
   writeHelperOutput([
     buildDrbdResource({ node2: behind }, { volumes: 2 }),
     buildDrbdResource({ node2: behind }, { name: 'web' }),
   ]);
   const problems = listDrbdProblems(readClusterState());
-  expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([
-    'db/0 on node2',
-    'db/1 on node2',
-    'web on node2',
-  ]);
+  expect(
+    problems.map(({ labels, check }) => formatSubject(labels, check.variant)),
+  ).toEqual(['db volume 0 on node2', 'db volume 1 on node2', 'web volume 0 on node2']);
   expect(groupProblemsIntoMessages(problems)).toHaveLength(1);
 });
 

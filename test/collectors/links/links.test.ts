@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { setSimulatedLinkState } from '../../../exporter/demo/scenario.ts';
 import { selectProblemsAlertedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
+import { formatSubject } from '../../../exporter/model/subject.ts';
 import { CsError } from '../../../src/index.ts';
 import { findProblems, listCheckIds } from '../../corosync/find-problems.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
@@ -85,7 +85,9 @@ test.each<[string, number, [number, number][], object]>([
     const state = buildCluster({ nodes, broken });
     const problems = findDownLinks(state);
     expect(problems).toMatchObject([{ labels: { link: '0', ...labels } }]);
-    expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([about]);
+    expect(
+      problems.map(({ labels, check }) => formatSubject(labels, check.variant)),
+    ).toEqual([about]);
     const alertingIds = state.members?.filter((localId) => {
       const seenThere = { ...state, localId };
       return (
@@ -128,9 +130,9 @@ test.each<[[number, number][]]>([
     expect(problems).toMatchObject([
       { labels: { link: '0', node: 'several', node_id: '0' }, alertingNode: 'node1' },
     ]);
-    expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([
-      'Link 0',
-    ]);
+    expect(
+      problems.map(({ labels, check }) => formatSubject(labels, check.variant)),
+    ).toEqual(['Link 0']);
   },
 );
 

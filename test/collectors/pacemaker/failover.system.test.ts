@@ -2,7 +2,6 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { FailoverBlocker } from '../../../exporter/model/service.ts';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
@@ -224,9 +223,13 @@ async function predict(lost: readonly string[]): Promise<string[]> {
       (service) => value(ready(service)) === Number(!lost.includes(service)),
     ),
   );
-  const { body } = await exporter.scrape('/api/v1/state');
-  const { losses = [] } = JSON.parse(body).views[1];
-  return [...new Set<string>(losses.map(({ command }: FailoverBlocker) => command))];
+  const { services } = JSON.parse((await exporter.scrape('/api/v1/status')).body);
+  const commands = lost.flatMap(
+    (name) =>
+      services.find((each) => each.name === name || each.members.includes(name))
+        ?.command ?? [],
+  );
+  return [...new Set<string>(commands)];
 }
 
 /** Kills node1, and checks that exactly these resources do not fail over. */

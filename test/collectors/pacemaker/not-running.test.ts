@@ -44,7 +44,7 @@ test.each([
   ['Pacemaker on another node', 'quiet', 'wanted', controllers({ 1: 0, 2: 1 })],
   ['no quorum', 'quiet', 'wanted', { absent: [2, 3] }],
   ['unreadable groups', 'unknown', 'wanted', { groups: undefined }],
-  ['the helper of 1.2.2', 'unknown', undefined, {}],
+  ['no result of the helper', 'unknown', undefined, {}],
   ['a value of a later helper', 'unknown', 'other', {}],
 ])('with %s, the result is %s', async (_, expected, services, options) => {
   expect(await evaluateStopped(services, options)).toBe(expected);

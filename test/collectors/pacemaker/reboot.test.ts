@@ -49,7 +49,6 @@ test('a harmless simulated reboot overrules the prediction for a crash', () => {
 
 test.each([
   ['an older helper', ''],
-  ['an incomplete simulation', '<reboot node="node1" complete="false"/>'],
   ['an unknown risk', renderProof('<future/>')],
   ['a simulation that has failed', renderProof('', 'failed')],
 ])('with %s, the prediction for a crash refuses the reboot', (_, xml) => {
@@ -122,7 +121,6 @@ function decide(
     downLinks: {},
     blockedResources: [],
     failoverBlockers: [],
-    provesReboots: true,
   };
   const peerReports = { 1: report, 2: report, 3: report };
   return decideReboot(

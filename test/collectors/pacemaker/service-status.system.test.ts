@@ -1,6 +1,4 @@
 import { expect, test } from 'vitest';
-import { serializePacemakerForApiV1 } from '../../../exporter/compat/state-v1/pacemaker.ts';
-import { createReading } from '../../../exporter/model/component.ts';
 import { expectedStatus, formatIdentity } from './assess.ts';
 import { type Attributes, clone, group, primitive, Scheduler } from './scheduler.ts';
 
@@ -490,29 +488,4 @@ test('a cluster without any options needs a fence device', () => {
   expect(cluster.getStatus('default')).toMatchObject(
     expectedStatus('stopped', { kind: 'noDevice' }),
   );
-});
-
-test('/api/v1/state shows capacities, tickets and why a resource is unmanaged', () => {
-  const cluster = new Scheduler({
-    options: { 'placement-strategy': 'utilization' },
-    capacity: { memory: 64 },
-    resources: primitive('db', {
-      utilization: { memory: 48 },
-      meta: { 'is-managed': 'no' },
-    }),
-    constraints: '<rsc_ticket id="needs" rsc="db" ticket="site"/>',
-  });
-  expect(
-    serializePacemakerForApiV1({ pacemaker: createReading(cluster.readState()) })
-      .pacemaker,
-  ).toMatchObject({
-    nodes: [{ capacity: { memory: 64 } }, { capacity: { memory: 64 } }],
-    resources: [
-      {
-        load: { memory: 48 },
-        needs: [{ ticket: 'site' }],
-        unmanagedBy: { name: 'db' },
-      },
-    ],
-  });
 });

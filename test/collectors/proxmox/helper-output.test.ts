@@ -1,8 +1,7 @@
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
 import { assessState, file, formatHelperOutput, started, status } from './pve.ts';
 
@@ -36,30 +35,4 @@ test('malformed files are either parsed or reported as unresponsive, and never t
     },
   );
   fc.assert(property, { seed: 1, numRuns: scaleRuns(300) });
-});
-
-// An exporter in a container can be newer than the helper on its host.
-test('the output of the helper of release 0.4.0 is understood', () => {
-  copyFileSync('test/collectors/proxmox/proxmox-0.4.0', file);
-  const { services, problems } = assessState(
-    new ProxmoxHaStatusReader(file).read([1, 2, 3]) as ProxmoxState,
-    true,
-  );
-  expect(
-    services.map(({ names, status }) => [names[0], status.text, status.reason]),
-  ).toEqual([
-    ['vm:100', 'can fail over', undefined],
-    ['vm:101', 'cannot fail over', 'ide2 is on tank, a local storage'],
-    ['ct:102', 'in the error state', expect.stringContaining('state error')],
-    ['vm:103', 'can fail over', undefined],
-  ]);
-  expect(problems).toMatchObject([
-    {
-      check: { id: 'ProxmoxGuestQueued' },
-      labels: { guest: 'vm:104' },
-      severity: 'info',
-    },
-    { check: { id: 'ProxmoxFailoverNotReady' }, labels: { guest: 'vm:101' } },
-    { check: { id: 'ProxmoxGuestDown' }, labels: { guest: 'ct:102' } },
-  ]);
 });

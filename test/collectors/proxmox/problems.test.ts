@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { needsOperatorAction } from '../../../exporter/model/problem.ts';
 import {
   assess,
@@ -189,11 +188,9 @@ test('running guests outside HA are counted per node', () => {
     'ProxmoxGuestsOutsideHa node2',
     'ProxmoxGuestDown/stopped vm:100',
   ]);
-  expect(
-    problems.slice(0, 2).map((each) => [each.cause, getLegacyLabels(each).about]),
-  ).toEqual([
-    ['HA manages 1 of 3 guests', '1 of 3 guests on node1'],
-    ['HA manages 0 of 1 guest', 'no guest on node2'],
+  expect(problems.slice(0, 2).map(({ cause }) => cause)).toEqual([
+    'HA manages 1 of 3 guests',
+    'HA manages 0 of 1 guest',
   ]);
 });
 

@@ -1,4 +1,5 @@
 import { vi } from 'vitest';
+import { DatagramReassembler } from '../../../exporter/formats/datagrams.ts';
 import { startExporter } from './adapter.ts';
 import { FakeCorosync, LOCK_GROUP, REPORT_GROUP } from './fake-corosync.ts';
 import { FakeMachine, START_MS } from './machine.ts';
@@ -7,8 +8,6 @@ import { HISTORY_FILE, type Json, type Output } from './recordings.ts';
 /** Helpers and peers repeat their output at this interval. */
 const TICK_SECONDS = 10;
 const LINKS = [0, 1];
-/** The key of the membership records. A report without it comes from 0.5.0 or older. */
-const RECORDS_KEY = 'stays';
 
 export interface ClusterOptions {
   /** The number of nodes. Default: 3. */
@@ -124,23 +123,34 @@ export class TestCluster {
   }
 
   async captureOutput(): Promise<Output> {
-    const state = JSON.parse((await this.machine.get('/api/v1/state')).body);
+    const readApi = async (name: string): Promise<Json> =>
+      JSON.parse((await this.machine.get(`/api/v1/${name}`)).body);
+    const api = { status: await readApi('status'), history: await readApi('history') };
     const exposition = parseExposition((await this.machine.get('/metrics')).body);
     const files = [HISTORY_FILE, 'problems'].flatMap((name) => {
       const text = this.machine.read(`/var/lib/corosync-exporter/${name}`);
       return text === undefined ? [] : [[name, text]];
     });
-    const listSent = (group: string) =>
-      this.corosync.sent.filter((each) => each.group === group).map(({ text }) => text);
+    const listSent = (group: string) => {
+      const reassembler = new DatagramReassembler();
+      return this.corosync.sent
+        .filter((each) => each.group === group)
+        .flatMap(({ text }) => reassembler.add(0, text) ?? []);
+    };
     const lockMessages = listSent(LOCK_GROUP).map((text) => text.replace(UUID, 'UUID'));
     const savedFiles = Object.fromEntries(files);
-    const countAtEnd = listSent(REPORT_GROUP).length;
+    const report = listSent(REPORT_GROUP).findLast((text) =>
+      text.startsWith('{"quorate":'),
+    );
     await this.wait(HISTORY_DELAY_SECONDS);
     return {
       ...exposition,
-      state,
+      api,
       files: savedFiles,
-      report: joinReports(listSent(REPORT_GROUP), countAtEnd),
+      report: report ?? null,
+      historyMessages: listSent(REPORT_GROUP).filter((text) =>
+        text.startsWith('{"history":'),
+      ),
       lockMessages,
       responses: this.#responses,
     };
@@ -167,8 +177,11 @@ export class TestCluster {
         quorate,
         down,
         notReady: [],
-        [RECORDS_KEY]: [],
+        stays: [],
         boot: `a000000${id}`,
+        dryRun: true,
+        paced: true,
+        steps: 0,
       };
       const text =
         typeof custom === 'string' ? custom : JSON.stringify({ ...healthy, ...custom });
@@ -177,22 +190,8 @@ export class TestCluster {
   }
 }
 
-/** Since version 0.8.0, the history is sent in several messages, when the network is calm. */
+/** The history is sent in several messages, when the network is calm. */
 const HISTORY_DELAY_SECONDS = 90;
-
-/**
- * Returns the last of the first `count` messages that is a report. An exporter that sends its
- * history only once gets the history of all messages added.
- */
-function joinReports(texts: readonly string[], count: number): string | null {
-  const last = texts.slice(0, count).findLast((text) => text.startsWith('{"quorate":'));
-  if (!last?.includes('"paced":true')) return last ?? null;
-  const messages = texts.map((text) => JSON.parse(text));
-  const [stays, news] = [RECORDS_KEY, 'news'].map((key) =>
-    messages.flatMap((each) => each[key] ?? []),
-  );
-  return JSON.stringify({ ...JSON.parse(last), [RECORDS_KEY]: stays, news });
-}
 
 const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/;
 

@@ -8,7 +8,23 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [];
+const intendedChanges: readonly IntendedChange[] = [
+  {
+    reason: 'The deprecated name of pacemaker_resource_failcount is deleted',
+    scenario: /./,
+    path: /^(types|metrics)\.pacemaker_resource_fail_count\b/,
+  },
+  {
+    reason: 'Two volumes that shared a phrase are two problems',
+    scenario: /^drbd\/9-fresh$/,
+    path: /^metrics\.corosync_exporter_(problem|alert)\{.*"critical"/,
+  },
+  {
+    reason: 'The alert timers of 1.5.0 start again',
+    scenario: /^upgrade\/state files of 1\.5\.0$/,
+    path: /^(metrics\.corosync_(health_check|exporter_alert)|api\.status\.checks\[\d\]\.(alert|since)$)/,
+  },
+];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { getReleasedFilePath } from '../../support/releases.ts';
 
 /** The name of the state file with the event history. */
 export const HISTORY_FILE = 'story';
@@ -16,41 +17,39 @@ export interface Output {
   readonly types: Record<string, string>;
   /** The value of each series. Labels are sorted by name. */
   readonly metrics: Record<string, string>;
-  /** The body of /api/v1/state. */
-  readonly state: JsonObject;
+  /** The bodies of /api/v1/status and /api/v1/history. */
+  readonly api: { readonly status: Json; readonly history: Json };
   /** The texts of the state files, by name. */
   readonly files: Record<string, string>;
   /** The last report that was sent to the other exporters. */
   readonly report: string | null;
+  /** All messages with events and membership records that were sent. */
+  readonly historyMessages: string[];
   /** All messages that were sent in the group of the reboot lock. */
   readonly lockMessages: string[];
-  /** The responses of /api/v1/may-reboot. */
+  /** The answers to requests for the reboot lock. */
   readonly responses: Json[];
 }
 
-/** The files of each release, in the directory `released-VERSION`. */
-interface Recordings {
-  /** By scenario. */
-  outputs: Record<string, Output>;
-  /** By situation, then by file name in /run/corosync-exporter or by absolute path. */
-  'helper-files': Record<string, Record<string, string>>;
-}
+const readJson = <T>(path: string): T =>
+  JSON.parse(gunzipSync(readFileSync(path)).toString());
 
-const locate = (version: string, name: string): URL =>
-  new URL(`released-${version}/${name}.json.gz`, import.meta.url);
+/** What the helpers write: by situation, then by file name in /run/corosync-exporter or by absolute path. */
+export const helperFiles: Record<string, Record<string, string>> = readJson(
+  'test/contracts/golden/helper-files.json.gz',
+);
 
-/** Reads a recorded file of a release. */
-export function readRecording<Name extends keyof Recordings>(
-  version: string,
-  name: Name,
-): Recordings[Name] {
-  return JSON.parse(gunzipSync(readFileSync(locate(version, name))).toString());
-}
+const locateOutputs = (version: string): string =>
+  getReleasedFilePath(version, 'outputs.json.gz');
 
-/** Stores the outputs of a release. */
-export function writeOutputs(version: string, outputs: Recordings['outputs']): void {
+/** Reads the outputs of a release, by scenario. */
+export const readOutputs = (version: string): Record<string, Output> =>
+  readJson(locateOutputs(version));
+
+/** Stores the outputs of a release, by scenario. */
+export function writeOutputs(version: string, outputs: Record<string, Output>): void {
   writeFileSync(
-    locate(version, 'outputs'),
+    locateOutputs(version),
     gzipSync(JSON.stringify(outputs), { level: 9 }),
   );
 }

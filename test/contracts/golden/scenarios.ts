@@ -1,9 +1,9 @@
+import { splitIntoDatagrams } from '../../../exporter/formats/datagrams.ts';
 import { CsError, VotequorumFlag } from '../../../src/index.ts';
-import { listReleasesSince } from '../../support/releases.ts';
+import { PAST_RELEASES } from '../../support/releases.ts';
 import type { ClusterOptions, TestCluster } from './cluster.ts';
-import { LOCK_GROUP } from './fake-corosync.ts';
-import { slowProblems } from './legacy-phrases.ts';
-import { type Output, readRecording } from './recordings.ts';
+import { LOCK_GROUP, REPORT_GROUP } from './fake-corosync.ts';
+import { helperFiles, type Output } from './recordings.ts';
 
 /** A sequence of inputs. The exporter's output is captured when `run` has finished. */
 export interface Scenario extends ClusterOptions {
@@ -19,17 +19,11 @@ export interface Scenario extends ClusterOptions {
 /** Long enough for every problem with a default delay to become a firing alert. */
 const ALERT_SECONDS = 340;
 
-const helperFiles = {
-  '0.5.0': readRecording('0.5.0', 'helper-files'),
-  '0.6.0': readRecording('0.6.0', 'helper-files'),
-};
-type Version = keyof typeof helperFiles;
-
-/** Lets the helpers of a release write these situations, and starts their daemons. */
-function useHelpers(cluster: TestCluster, version: Version, ...situations: string[]) {
+/** Lets the helpers write these situations, and starts their daemons. */
+function useHelpers(cluster: TestCluster, ...situations: string[]) {
   cluster.helperFiles = {};
   for (const situation of situations) {
-    const files = helperFiles[version][situation];
+    const files = helperFiles[situation];
     if (!files) throw new Error(`No helper output for ${situation}`);
     cluster.helperFiles = { ...cluster.helperFiles, ...files };
     const { groups } = cluster.corosync;
@@ -51,7 +45,7 @@ function withFault(
 ): Scenario {
   return {
     async run(cluster) {
-      useHelpers(cluster, '0.6.0', ...situations);
+      useHelpers(cluster, ...situations);
       await cluster.start();
       await inject(cluster);
       await cluster.wait(ALERT_SECONDS);
@@ -182,11 +176,10 @@ const corosyncScenarios: Record<string, Scenario> = {
     },
   },
   'corosync/overrides': {
-    since: '0.6.0',
     async run(cluster) {
       await startWithSettings(
         cluster,
-        'problems:\n  node3 vanished: never\n  is missing: 10s\n',
+        'checks:\n  CorosyncNodeVanished node3: never\n  CorosyncNodeMissing: 10s\n',
       );
       cluster.setMembers([1, 2]);
       await cluster.wait(60);
@@ -195,19 +188,15 @@ const corosyncScenarios: Record<string, Scenario> = {
 };
 
 /** The helpers keep reporting one situation, on a cluster of the matching size. */
-function withSituation(
-  version: Version,
-  situation: string,
-  settings?: string,
-): Scenario {
-  const status = helperFiles[version][situation]?.['status.xml'];
+function withSituation(situation: string, settings?: string): Scenario {
+  const status = helperFiles[situation]?.['status.xml'];
   const hasTwoNodes =
     situation.startsWith('drbd/8.4') || status?.includes('"node3"') === false;
   return {
     size: hasTwoNodes ? 2 : 3,
     async run(cluster) {
       if (hasTwoNodes) enableTwoNode(cluster);
-      useHelpers(cluster, version, situation);
+      useHelpers(cluster, situation);
       if (settings !== undefined) return startWithSettings(cluster, settings);
       await cluster.start('--pacemaker.attributes=^(site|master-|hana_)');
       await cluster.wait(ALERT_SECONDS);
@@ -222,26 +211,45 @@ async function startWithSettings(cluster: TestCluster, yaml: string): Promise<vo
   await cluster.wait(60);
 }
 
-/** One scenario for each stored helper output of a release. */
-const createHelperScenarios = (version: Version, prefix = ''): [string, Scenario][] =>
-  Object.keys(helperFiles[version]).map((situation) => [
-    `${prefix}${situation}`,
-    withSituation(version, situation),
-  ]);
+const helperScenarios = Object.keys(helperFiles).map(
+  (situation): [string, Scenario] => [situation, withSituation(situation)],
+);
+
+/** The checks that fire late or never, by helper situation. */
+const SLOW_CHECKS: Record<string, readonly string[]> = {
+  'pacemaker/maintenance': ['PacemakerUnattended', 'PacemakerFencingDisabled'],
+  'pacemaker/node-maintenance': [
+    'PacemakerUnattended',
+    'PacemakerFenceRace',
+    'PacemakerMonitorMissing',
+  ],
+  'pacemaker/blocked': ['PacemakerUnattended', 'PacemakerFailoverNotReady'],
+  'pacemaker/promoting': ['PacemakerResourceStarting'],
+  'proxmox/restricted': [
+    'ProxmoxFailoverNotReady',
+    'ProxmoxGuestQueued',
+    'ProxmoxGuestLocked',
+  ],
+  'proxmox/broken': [
+    'ProxmoxGuestDown',
+    'ProxmoxMaintenance',
+    'ProxmoxNodeShuttingDown',
+  ],
+  'drbd/8.4-syncing-part': ['DrbdCopyOld'],
+};
 
 /** The settings shorten the delays, so that the labels of those alerts appear too. */
-const shortDelayScenarios = Object.entries(slowProblems).map(
-  ([situation, phrases]): [string, Scenario] => {
-    const settings = `problems:\n${phrases.map((each) => `  ${each}: 10s\n`).join('')}`;
-    const scenario = withSituation('0.6.0', situation, settings);
-    return [`${situation} with short delays`, { ...scenario, since: '0.6.0' }];
+const shortDelayScenarios = Object.entries(SLOW_CHECKS).map(
+  ([situation, ids]): [string, Scenario] => {
+    const settings = `checks:\n${ids.map((id) => `  ${id}: 10s\n`).join('')}`;
+    return [`${situation} with short delays`, withSituation(situation, settings)];
   },
 );
 
 const changeHelpers =
   (...situations: string[]) =>
   (cluster: TestCluster) =>
-    useHelpers(cluster, '0.6.0', ...situations);
+    useHelpers(cluster, ...situations);
 
 const allHelpers = ['pacemaker/rich', 'proxmox/healthy', 'drbd/9-connected'];
 
@@ -258,9 +266,9 @@ const transitionScenarios: Record<string, Scenario> = {
   ),
   'proxmox/node is fenced': withFault(async (cluster) => {
     cluster.setMembers([1, 3]);
-    useHelpers(cluster, '0.6.0', 'proxmox/fencing');
+    useHelpers(cluster, 'proxmox/fencing');
     await cluster.wait(120);
-    useHelpers(cluster, '0.6.0', 'proxmox/recovered');
+    useHelpers(cluster, 'proxmox/recovered');
   }, 'proxmox/healthy'),
   'proxmox/guests break': withFault(changeHelpers('proxmox/broken'), 'proxmox/healthy'),
   'proxmox/quorum lost': withFault(
@@ -272,9 +280,9 @@ const transitionScenarios: Record<string, Scenario> = {
     'proxmox/healthy',
   ),
   'drbd/replica fails and recovers': withFault(async (cluster) => {
-    useHelpers(cluster, '0.6.0', 'drbd/9-cut3');
+    useHelpers(cluster, 'drbd/9-cut3');
     await cluster.wait(40);
-    useHelpers(cluster, '0.6.0', 'drbd/9-connected');
+    useHelpers(cluster, 'drbd/9-connected');
   }, 'drbd/9-connected'),
 };
 
@@ -284,7 +292,7 @@ const UPGRADE_SOURCE = 'upgrade/source';
 const upgradeSource: Scenario = {
   localId: 2,
   async run(cluster) {
-    useHelpers(cluster, '0.6.0', 'pacemaker/failures');
+    useHelpers(cluster, 'pacemaker/failures');
     cluster.machine.write('/proc/pressure/io', 'some avg10=60.00 avg60=9.00\n');
     await cluster.start();
     cluster.setMembers([1, 2]);
@@ -309,7 +317,7 @@ function createUpgradeScenarios(version: string): [string, Scenario][] {
       // The ring number keeps growing across a reboot.
       for (const members of [[1, 3], [1, 3], [1, 3], cluster.ids])
         cluster.corosync.setMembers(members);
-      // The fault persists, so its alert fires without another delay.
+      // The fault persists.
       cluster.setLink(3, 1, false);
       await cluster.start();
       await cluster.wait(40);
@@ -320,11 +328,17 @@ function createUpgradeScenarios(version: string): [string, Scenario][] {
     rebootedAfterSeconds: 660,
     async run(cluster, getRecorded) {
       // After its reboot, node2 reports that it has crashed.
-      const { report } = getRecorded(version, `upgrade/state files of ${version}`);
+      const { report, historyMessages } = getRecorded(
+        version,
+        `upgrade/state files of ${version}`,
+      );
       cluster.peerReports.set(2, report ?? '');
       for (const members of [[2, 3], [2, 3], cluster.ids])
         cluster.corosync.setMembers(members);
       await cluster.start();
+      for (const text of historyMessages.flatMap(splitIntoDatagrams))
+        cluster.corosync.deliver(2, REPORT_GROUP, text);
+      await cluster.wait(20);
     },
   };
   return [
@@ -333,7 +347,7 @@ function createUpgradeScenarios(version: string): [string, Scenario][] {
   ];
 }
 
-/** Lets the peers reply to lock requests as 0.6.0 does. An empty reason means yes. */
+/** Lets the peers reply to lock requests. An empty reason means yes. */
 function replyToLockRequests(
   { corosync }: TestCluster,
   reasons: Record<number, string>,
@@ -351,12 +365,11 @@ const requestLock = (reasons: Record<number, string>): Scenario => ({
     replyToLockRequests(cluster, reasons);
     await cluster.start();
     await cluster.requestReboot('node1');
-    // The file `problems` lists a lock for a while after its release.
     await cluster.wait(140);
   },
 });
 
-/** Delivers lock messages of 0.6.0, each with the ID of its sender. */
+/** Delivers lock messages, each with the ID of its sender. */
 const receiveLockMessages = (...messages: [number, object][]): Scenario => ({
   async run(cluster) {
     await cluster.start();
@@ -386,13 +399,10 @@ const lockScenarios: Record<string, Scenario> = {
 /** All scenarios by name. A scenario comes after those whose output it uses. */
 export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...Object.entries(corosyncScenarios),
-  ...createHelperScenarios('0.6.0'),
-  ...createHelperScenarios('0.5.0', 'helpers of 0.5.0/'),
+  ...helperScenarios,
   ...shortDelayScenarios,
   ...Object.entries(transitionScenarios),
   [UPGRADE_SOURCE, upgradeSource],
-  // Earlier releases need no recording. ../released.txt lists their metrics and state keys,
-  // and test/history/store.test.ts reads the history of 0.4.0, the first release to save it.
-  ...listReleasesSince('0.5.0').flatMap(createUpgradeScenarios),
+  ...PAST_RELEASES.flatMap(createUpgradeScenarios),
   ...Object.entries(lockScenarios),
 ];

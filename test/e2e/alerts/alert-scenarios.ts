@@ -30,11 +30,9 @@ const INQUORATE: Series = {
 };
 const FLAPPING: Series = {
   ...QUORATE,
-  ...onNode1('corosync_quorum_transitions_total', 'to="inquorate"', (second) => second),
-  ...onNode1('corosync_library_connects_total', 'library="quorum"'),
+  ...onNode1('corosync_quorum_losses_total', '', (second) => second),
 };
-const OLD_EXPORTER: Series = onNode1('corosync_exporter_build_info', 'version="0.5.0"');
-const PROBLEM = 'about="web",problem="is down",severity="critical"';
+const PROBLEM = 'about="web",problem="Later",severity="critical"';
 
 const reportArmedWatchdog = (check: string): Series =>
   onNode1(
@@ -54,8 +52,7 @@ const HANDWRITTEN: Readonly<Record<string, Readonly<Record<string, Series>>>> = 
   CorosyncNoTargets: { default: {} },
   CorosyncClusterLabelAmbiguous: { default: { ...onNode1('corosync_cluster_info', 'cluster_name="a"'), ...onNode('node2', 'corosync_cluster_info', 'cluster_name="b"') } },
   CorosyncExporterDown: { default: onNode1('up', '', 0) },
-  CorosyncExporterOld: { default: OLD_EXPORTER },
-  CorosyncProblem: { '0.6.0': onNode1('corosync_exporter_alert', PROBLEM), '0.5.0': { ...OLD_EXPORTER, ...onNode1('corosync_exporter_problem', PROBLEM) } },
+  CorosyncProblem: { default: { ...onNode1('corosync_exporter_alert', PROBLEM), ...onNode1('corosync_health_check', `check="Later",state="firing",${PROBLEM}`) } },
   CorosyncTargetLabelConflict: { reserved: onNode1('corosync_up', 'state="x"'), renamed: { ...RESPONDING, ...onNode1('corosync_node_info', 'exported_node="node1"') } },
   Test: { default: QUORATE },
 };

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
-import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { allChecks, checksByComponent } from '../../../exporter/health/catalog.ts';
 import { getPrometheusAlertSeverity } from '../../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../../exporter/model/check.ts';
@@ -9,6 +8,8 @@ import {
   formatProblemImpact,
   formatProblemSummary,
 } from '../../../exporter/model/problem.ts';
+import { formatSubject } from '../../../exporter/model/subject.ts';
+import { LATEST_RELEASE } from '../../support/releases.ts';
 import { findAlertingFiles, ruleFiles } from '../../support/rule-files.ts';
 import { createSample, expose, keep, NODE1_ISOLATED } from './check-series.ts';
 import {
@@ -16,7 +17,6 @@ import {
   type Series,
   type SeriesValue,
   simulateScrapes,
-  slowTest,
   test,
   testRules,
 } from './promtool.ts';
@@ -49,7 +49,8 @@ test('each check raises one alert, with its summary, impact, cause, next step an
           ...(check.perInstance && { job: 'corosync', instance: 'node1' }),
           ...(check.variant && { variant: check.variant }),
           ...problem.labels,
-          ...getLegacyLabels(problem),
+          about: formatSubject(problem.labels, check.variant),
+          problem: check.id,
         },
         exp_annotations: {
           summary: `${cluster}: ${formatProblemSummary(problem)}`,
@@ -77,108 +78,17 @@ test('each check raises one alert, with its summary, impact, cause, next step an
   testRules(ruleFiles, 60, [{ ...simulateScrapes(input, 60, 60), alert_rule_test }]);
 });
 
-/** The labels that the expressions of 0.5.0 gave each alert, besides `severity`. */
-const RELEASED_LABELS: Readonly<Record<string, string>> = {
-  CorosyncQuorumLost: 'cluster',
-  CorosyncSilent: 'cluster',
-  CorosyncNoTargets: 'job',
-  CorosyncNodeWithoutQuorum: 'cluster job instance',
-  CorosyncSplitBrain: 'cluster',
-  CorosyncDown: 'cluster job instance',
-  CorosyncSyncStuck: 'cluster job instance',
-  CorosyncNodeMissing: 'cluster node_id node',
-  CorosyncNodeVanished: 'cluster node_id node',
-  CorosyncOneVoteFromQuorumLoss: 'cluster',
-  CorosyncQdeviceNotVoting: 'cluster job instance',
-  CorosyncLinkDown: 'cluster job instance node_id node link',
-  CorosyncRingFaulty: 'cluster job instance ring',
-  CorosyncNetworkTrouble: 'cluster job instance',
-  CorosyncStarved: 'cluster job instance',
-  CorosyncCannotWrite: 'cluster job instance',
-  CorosyncCpgGroupIncomplete: 'cluster group node_id node',
-  CorosyncConfigDiffers: 'cluster',
-  CorosyncConfigReloadFailed: 'cluster job instance',
-  CorosyncExporterDown: 'cluster job instance',
-  DrbdNoCompleteCopy: 'cluster resource volume',
-  DrbdBlocked: 'cluster resource',
-  DrbdCopyOld: 'cluster resource volume node',
-  DrbdDown: 'cluster job instance',
-  PacemakerResourceDown: 'cluster resource',
-  PacemakerNodeUnclean: 'cluster node',
-  PacemakerResourceDuplicate: 'cluster resource',
-  PacemakerResourceStarting: 'cluster resource',
-  PacemakerSbdDown: 'cluster group node_id node',
-  PacemakerSbdCannotFence: 'cluster instance',
-  PacemakerFailoverNotReady: 'cluster node',
-  PacemakerResourceFailing: 'cluster resource node',
-  // It has `node` or `resource`, or neither in maintenance mode.
-  PacemakerUnattended: 'cluster node? resource?',
-  PacemakerFencingDisabled: 'cluster',
-  PacemakerSbdMissing: 'cluster group node_id node',
-  PacemakerSbdDeviceDown: 'cluster job instance device',
-  PacemakerDown: 'cluster job instance node',
-  ProxmoxGuestDown: 'cluster guest',
-  ProxmoxFailoverNotReady: 'cluster node',
-  ProxmoxHaDown: 'cluster instance',
-  ProxmoxMaintenance: 'cluster job instance',
-};
-
-slowTest(
-  'all 41 alerts of 0.5.0 fire with their released name, severity and labels',
-  async () => {
-    const released = findAlertingFiles('0.5.0')
-      .rules.flatMap(readRules)
-      .filter(({ alert }) => alert);
-    expect(released.map(({ alert }) => alert).sort()).toEqual(
-      Object.keys(RELEASED_LABELS).sort(),
-    );
-    expect(released).toHaveLength(41);
-
-    const target = (cluster: string) =>
-      `job="corosync",cluster="${cluster}",instance="node1"`;
-    const node2 = 'node_id="2",node="node2"';
-    const everything: Series = {
-      ...keep(await expose(allChecks.map(createSample), 'node1'), HEALTH),
-      ...NODE1_ISOLATED,
-      [`up{${target('dead')}}`]: 0,
-      [`up{${target('inquorate')}}`]: 1,
-      [`corosync_up{${target('inquorate')}}`]: 1,
-      [`corosync_quorum_quorate{${target('inquorate')}}`]: 0,
-      [`up{${target('split')}}`]: 1,
-      [`corosync_up{${target('split')}}`]: 1,
-      [`corosync_quorum_lost_seconds{${target('inquorate')}}`]: 60,
-      [`corosync_quorum_quorate{${target('split')}}`]: 1,
-      [`corosync_membership_member{${target('split')},${node2}}`]: 0,
-      [`corosync_node_info{${target('split')},${node2},local="true"}`]: 1,
-    };
-    const tests = [everything, {}].map((series) => ({
-      ...simulateScrapes(series, 60, 600),
-      promql_expr_test: released
-        .filter(
-          ({ alert }) => (alert === 'CorosyncNoTargets') !== (series === everything),
-        )
-        .flatMap(({ alert = '', labels }) => {
-          const firing = `alertname="${alert}", alertstate="firing"`;
-          const names = `${RELEASED_LABELS[alert]}`.split(' ');
-          const required = names
-            .filter((name) => !name.endsWith('?'))
-            .map((name) => `${name}!=""`);
-          const complete = `ALERTS{${firing}, severity="${labels?.severity}", ${required.join(', ')}}`;
-          return [
-            `count(${complete}) == bool count(ALERTS{${firing}})`,
-            ...names
-              .filter((name) => name.endsWith('?'))
-              .map((name) => `group(ALERTS{${firing}, ${name.slice(0, -1)}!=""})`),
-          ].map((expr) => ({
-            expr,
-            eval_time: '9m',
-            exp_samples: [{ labels: '{}', value: 1 }],
-          }));
-        }),
-    }));
-    testRules(ruleFiles, 60, tests);
-  },
-);
+test('the alerts of the latest release keep their names and severities', () => {
+  const list = (files: readonly string[]) =>
+    files.flatMap(readRules).map(({ alert, labels }) => `${alert} ${labels?.severity}`);
+  const current = list(ruleFiles);
+  // These two concern only exporters that cannot run beside this one.
+  expect(
+    list(findAlertingFiles(LATEST_RELEASE).rules).filter(
+      (each) => !current.includes(each),
+    ),
+  ).toEqual(['CorosyncProblem critical', 'CorosyncExporterOld warning']);
+});
 
 const resourceDown = allChecks.find(
   ({ id }) => id === 'PacemakerResourceDown',
@@ -192,15 +102,23 @@ async function listCases(): Promise<Readonly<Record<string, Case>>> {
   const problems = [createSample(resourceDown)];
   const current = await expose(problems, 'node1');
   const peer = await expose(problems, 'node2');
-  const peerOf060 = keep(peer, /^(up|corosync_up|corosync_exporter_alert)/);
-  const peerOf050 = {
-    ...keep(peer, /^(up|corosync_up|corosync_exporter_problem)/),
-    'corosync_exporter_build_info{cluster="lab",instance="node2",version="0.5.0"}': 1,
-  };
+  const reword = (series: Series): Series =>
+    Object.fromEntries(
+      Object.entries(series).map(([name, value]) => [
+        name
+          .replace(/problem="\w+"/, 'problem="is down"')
+          .replace(/about="(?!Link)/, '$&Corosync on '),
+        value,
+      ]),
+    );
+  const corosyncDown = await expose(
+    allChecks.filter(({ variant }) => variant === 'inaccessible').map(createSample),
+    'node1',
+  );
   const override = (names: RegExp, value: SeriesValue): Series =>
     Object.fromEntries(Object.keys(keep(current, names)).map((name) => [name, value]));
   const firstMinute = override(/^corosync_exporter_alert/, 0);
-  const { legacy: _, ...newCheck } = { ...resourceDown, id: 'CheckOfALaterRelease' };
+  const newCheck = { ...resourceDown, id: 'CheckOfALaterRelease' };
   const shared = allChecks
     .filter(
       ({ id, variant }) =>
@@ -211,47 +129,24 @@ async function listCases(): Promise<Readonly<Record<string, Case>>> {
     .filter(({ perInstance }) => perInstance)
     .map(createSample);
   return {
-    'only an exporter of 0.6.0 reports a problem': [peerOf060, { CorosyncProblem: 1 }],
-    'an exporter of 0.6.0 and a current one report it': [
-      { ...peerOf060, ...current },
+    'two releases word a problem differently': [
+      { ...reword(peer), ...current },
       { PacemakerResourceDown: 1 },
     ],
-    'an exporter of 0.6.0 resolves it 90 seconds after a current one': [
-      {
-        ...peerOf060,
-        ...Object.fromEntries(
-          Object.keys(keep(peerOf060, /alert/)).map((name) => [
-            name,
-            (second) => (second < 600 ? 1 : 'stale'),
-          ]),
-        ),
-        ...current,
-        ...override(HEALTH, (second) => (second < 450 ? 1 : 'stale')),
-      },
-      {},
-    ],
-    'only an exporter of 0.5.0 reports a critical problem': [
-      peerOf050,
-      { CorosyncProblem: 1, CorosyncExporterOld: 1 },
-    ],
-    'an exporter of 0.5.0 and a current one report it': [
-      { ...peerOf050, ...current },
-      { PacemakerResourceDown: 1, CorosyncExporterOld: 1 },
+    'an exporter words its own problem differently after an upgrade': [
+      { ...reword(corosyncDown), ...corosyncDown },
+      { CorosyncDown: 1 },
     ],
     'a check is newer than the rules': [
       await expose([createSample(newCheck)], 'node1'),
       { CorosyncProblem: 1 },
     ],
-    'in the first minute, a current exporter can leave the named alert to a peer': [
+    'an exporter can leave the named alert to a peer': [
       {
         ...keep(current, /^(up|corosync_up|corosync_exporter_collector_success)/),
         ...firstMinute,
       },
       {},
-    ],
-    'in the first minute, an exporter of 0.6.0 is reported at once': [
-      { ...keep(current, /^(up|corosync_up)/), ...firstMinute },
-      { CorosyncProblem: 1 },
     ],
     // There is no staleness marker, and the last sample is 3 min 15 s old.
     'an alert ends while Prometheus restarts': [
@@ -263,8 +158,8 @@ async function listCases(): Promise<Readonly<Record<string, Case>>> {
       },
       {},
     ],
-    'several exporters claim a fault': [
-      { ...(await expose(shared, 'node1')), ...(await expose(shared, 'node2')) },
+    'exporters of two releases claim a fault': [
+      { ...(await expose(shared, 'node1')), ...reword(await expose(shared, 'node2')) },
       { CorosyncLinkDown: 1, ProxmoxHaDown: 1, ProxmoxMaintenance: 1 },
     ],
   };

@@ -34,7 +34,8 @@ type Node = (second: number, id: number) => Scrape;
 const FAULT_AT = 180;
 const UNREACHABLE = { up: 0 };
 const COROSYNC_DOWN = { up: 1, corosync_up: 0 };
-const LOSSES = 'corosync_quorum_transitions_total{to="inquorate"}';
+const LOSSES = 'corosync_quorum_losses_total';
+const TRANSITIONS = 'corosync_quorum_transitions_total{to="inquorate"}';
 const EVALUATES = { 'corosync_exporter_collector_success{collector="corosync"}': 1 };
 const CHECK = 'corosync_health_check{check="CorosyncNodeWithoutQuorum",state="firing"}';
 
@@ -52,7 +53,7 @@ const quorate = (id: number, members = ALL): NonNullable<Scrape> => ({
   ),
 });
 
-/** A node without quorum. Without further series, its exporter is older than 0.7.0. */
+/** A node without quorum. Without further series, its exporter evaluates no checks. */
 const inquorateWith =
   (more: Scrape = {}): Node =>
   (second, id) => ({
@@ -80,10 +81,10 @@ const booted: Node = inquorateWith({
   [CHECK.replace('firing', 'pending')]: 1,
 });
 const blockedReplica = healthyWith(
-  'corosync_health_check{check="DrbdBlocked",state="firing",about="r0",problem="is blocked"}',
+  'corosync_health_check{check="DrbdBlocked",state="firing",resource="r0"}',
 );
 const linkDown = healthyWith(
-  'corosync_health_check{check="CorosyncLinkDown",state="firing",about="link 1"}',
+  'corosync_health_check{check="CorosyncLinkDown",state="firing",link="1",about="Link 1"}',
 );
 const missesNode1: Node = (_, id) => ({
   ...quorate(id, [2, 3]),
@@ -101,14 +102,15 @@ const renamed: Node = () => ({
 const flapping: Node = (second, id) => ({
   ...quorate(id),
   [LOSSES]: Math.floor(second / 40),
+  [TRANSITIONS]: Math.floor(second / 40),
 });
-/** Its counters rise after a minute. A restart of Corosync is a loss and a new connection. */
+/** Its counters rise after a minute. A restart of Corosync is a transition, but no loss. */
 const counts =
-  (losses: number, connects = 0): Node =>
+  (losses: number, restarts = 0): Node =>
   (second, id) => ({
     ...quorate(id),
     [LOSSES]: second < 60 ? 0 : losses,
-    'corosync_library_connects_total{library="quorum"}': second < 60 ? 1 : 1 + connects,
+    [TRANSITIONS]: second < 60 ? 0 : losses + restarts,
   });
 const until =
   (end: number, first: Node, then: Node): Node =>
@@ -135,13 +137,13 @@ const CASES: readonly Case[] = [
   { name: 'two nodes lose power, with one scrape a minute', nodes: [inquorate, poweredOff, poweredOff], intervalSeconds: 60, alerts: { [LOST]: [105], CorosyncExporterDown: [345] } },
   { name: 'Corosync dies on two nodes during a restart', nodes: [inquorate, crashed, crashed], restarts: true, alerts: { [LOST]: [45] } },
   { name: 'Corosync dies on one node during a restart', nodes: [crashed, majority, majority], restarts: true, alerts: {} },
-  { name: 'an older exporter has no quorum', nodes: [inquorateWith(), crashed, inquorateWith()], alerts: { [LOST]: [45] } },
+  { name: 'an exporter without checks has no quorum', nodes: [inquorateWith(), crashed, inquorateWith()], alerts: { [LOST]: [45] } },
   { name: 'the health checks fail', nodes: [inquorateWith({ ...EVALUATES, 'corosync_exporter_collector_success{collector="health"}': 0 }), crashed, crashed], alerts: { [LOST]: [45] } },
-  { name: 'the health checks of 0.7.0 fail', nodes: [inquorateWith({ ...EVALUATES, 'corosync_health_check{check="CorosyncExporterCollectorFailed",collector="health"}': 1 }), crashed, crashed], alerts: { [LOST]: [45] } },
+  { name: 'a check reports that the health checks fail', nodes: [inquorateWith({ ...EVALUATES, 'corosync_health_check{check="CorosyncExporterCollectorFailed",collector="health"}': 1 }), crashed, crashed], alerts: { [LOST]: [45] } },
   { name: 'exporter.yml mutes the check', nodes: [inquorateAfter(Infinity), crashed, crashed], alerts: {} },
   { name: 'exporter.yml extends the delay', nodes: [inquorateAfter(120), crashed, crashed], alerts: { [LOST]: [135] } },
   { name: 'one node is isolated', nodes: [inquorate, majority, majority], alerts: { [ISOLATED]: [30] } },
-  { name: 'a node with an older exporter is isolated', nodes: [inquorateWith(), majority, majority], alerts: { [ISOLATED]: [30] } },
+  { name: 'a node without checks is isolated', nodes: [inquorateWith(), majority, majority], alerts: { [ISOLATED]: [30] } },
   { name: 'Corosync dies on an isolated node during a restart', nodes: [until(60, inquorate, crashed), majority, majority], restarts: true, alerts: { [ISOLATED]: [30, 210] } },
   { name: 'an isolated node loses power during a restart', nodes: [until(60, inquorate, poweredOff), majority, majority], restarts: true, alerts: { [ISOLATED]: [30, 210], CorosyncExporterDown: [375] } },
   { name: 'a member of a quorate partition has no quorum', nodes: [inquorate, healthy, healthy], alerts: { [ISOLATED]: [165] } },
@@ -150,10 +152,10 @@ const CASES: readonly Case[] = [
   { name: 'a total partition reaches Prometheus node by node', nodes: [inquorate, until(60, healthy, inquorate), until(60, healthy, inquorate)], intervalSeconds: 60, alerts: { [LOST]: [105] } },
   { name: 'the return of quorum reaches Prometheus node by node', nodes: [until(135, inquorate, healthy), until(90, inquorate, healthy), until(90, inquorate, healthy)], alerts: { [LOST]: [30, 120] } },
   { name: 'Prometheus returns, and scrapes the isolated node first', nodes: [until(165, unscraped, inquorate), until(180, unscraped, majority), until(180, unscraped, majority)], alerts: { CorosyncSilent: [120, 165], [ISOLATED]: [195] } },
-  { name: 'quorum flaps between the scrapes', nodes: [flapping, flapping, flapping], alerts: { CorosyncQuorumFlapping: [135] } },
+  { name: 'quorum flaps between the scrapes', nodes: [flapping, flapping, flapping], alerts: { CorosyncQuorumInterrupted: [45], CorosyncQuorumFlapping: [135] } },
   { name: 'quorum is lost once between two scrapes', nodes: [counts(1), counts(1), counts(1)], alerts: { CorosyncQuorumInterrupted: [75] } },
   { name: 'one node loses quorum between two scrapes', nodes: [counts(1), counts(0), counts(0)], alerts: {} },
-  { name: 'Corosync restarts on every node', nodes: [counts(1, 1), counts(1, 1), counts(1, 1)], alerts: {} },
+  { name: 'Corosync restarts three times on every node', nodes: [counts(0, 3), counts(0, 3), counts(0, 3)], alerts: {} },
   { name: 'one node flaps between the scrapes', nodes: [flapping, (_, id) => ({ ...quorate(id, [2, 3]), [LOSSES]: 0 }), majority], alerts: {} },
   { name: 'two partitions are quorate', nodes: [forced, majority, majority], alerts: { CorosyncSplitBrain: [105] } },
   { name: 'all nodes lose power', nodes: [poweredOff, poweredOff, poweredOff], alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
@@ -178,13 +180,12 @@ const CASES: readonly Case[] = [
   { name: 'the last node without quorum pauses', nodes: [pause(inquorate), crashed, crashed], alerts: { [LOST]: [45], CorosyncSilent: [180, 240] } },
   { name: 'one side of a split brain pauses', nodes: [pause(forced), majority, majority], alerts: { CorosyncSplitBrain: [105] } },
   { name: 'a split brain heals', nodes: [forced, majority, majority].map((node) => until(150, node, healthy)), alerts: { CorosyncSplitBrain: [105, 150] } },
-  { name: 'one scrape of a flapping cluster fails', nodes: [flapping, flapping, flapping].map((node) => until(180, node, until(195, poweredOff, node))), alerts: { CorosyncQuorumFlapping: [135] } },
+  { name: 'one scrape of a flapping cluster fails', nodes: [flapping, flapping, flapping].map((node) => until(180, node, until(195, poweredOff, node))), alerts: { CorosyncQuorumInterrupted: [45], CorosyncQuorumFlapping: [135] } },
   { name: 'the only node that is back from an outage pauses', nodes: [poweredOff, until(90, poweredOff, until(120, missesNode1, until(150, poweredOff, missesNode1))), poweredOff], alerts: { CorosyncSilent: [60, 150], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
   { name: 'a node is renamed during a restart', nodes: [renamed, healthy, healthy], restarts: true, alerts: {} },
   { name: 'two nodes claim one ID', nodes: [healthy, renamed, healthy], alerts: { CorosyncClusterLabelAmbiguous: [375] } },
   { name: 'Prometheus renames the label node', nodes: [healthyWith('corosync_node_info{exported_node="node1",node="a"}'), healthy, healthy], alerts: { CorosyncTargetLabelConflict: [315] } },
-  { name: 'an exporter is too old', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.5.0"}': 1 }), healthy, healthy], alerts: { CorosyncExporterOld: [315] } },
-  { name: 'an exporter of 0.6.0 reports a problem, and pauses', nodes: [pause((_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.6.0"}': 1, 'corosync_exporter_alert{about="web",problem="is down"}': 0 })), healthy, healthy], alerts: { CorosyncProblem: [15] } },
+  { name: 'an exporter reports a check that is newer than the rules, and pauses', nodes: [pause(healthyWith('corosync_health_check{check="Later",state="firing",about="web",problem="Later"}')), healthy, healthy], alerts: { CorosyncProblem: [15] } },
 ];
 
 function buildSeries({ name: cluster, nodes, restarts, job = 'ha' }: Case): Series {
@@ -354,7 +355,7 @@ test("CorosyncQuorumLost has the latest cause, also at a second loss and after t
       about: cluster,
       severity: 'critical',
       component: 'corosync',
-      problem: 'has no quorum',
+      problem: ISOLATED,
     },
     exp_annotations: {
       summary: `${cluster}: quorum lost`,

@@ -2,19 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Lab } from '../../lab/lab.ts';
 import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
-import {
-  getPlaybookPath,
-  RELEASES_WITH_NEW_PLAYBOOK,
-} from '../../support/playbook-files.ts';
+import { getReleasedFilePath, PAST_RELEASES } from '../../support/releases.ts';
 import { RebootableNodes } from './rebootable-nodes.ts';
 
 const TIMEOUT_MS = 900_000;
 
 // Each playbook takes minutes, so CI leaves them out.
-test.runIf(process.env.RELEASED_PLAYBOOKS).each(RELEASES_WITH_NEW_PLAYBOOK)(
+test.runIf(process.env.RELEASED_PLAYBOOKS).each(PAST_RELEASES)(
   'the unchanged playbook of %s reboots all nodes in turn',
   async (release) => {
-    const playbook = getPlaybookPath(release);
+    const playbook = getReleasedFilePath(release, 'update-cluster.yml');
     execFileSync('bash', ['test/setup', 'ansible-core', 'openssh-server', 'sudo']);
     const lab = await Lab.up({ nodes: 3 });
     try {

@@ -65,8 +65,7 @@ test('old losses of quorum raise no alert after a gap in the scrapes', async () 
         for (const sample of [
           `up{cluster="${cluster}"} 1`,
           `corosync_up{cluster="${cluster}"} 1`,
-          `corosync_quorum_transitions_total{cluster="${cluster}",to="inquorate"} ${losses}`,
-          `corosync_library_connects_total{cluster="${cluster}",library="quorum"} 1`,
+          `corosync_quorum_losses_total{cluster="${cluster}"} ${losses}`,
           `corosync_quorum_quorate{cluster="${cluster}"} 1`,
         ])
           lines.push(`${sample} ${1000 * (resumedAt + second)}`);

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict';
 import { listCommands, readManualSection } from '../../support/manual.ts';
-import { readEvents } from './history.ts';
+import { listFailures, readEvents } from './history.ts';
 import { Machine } from './machine.ts';
 import { findPackage } from './releases.ts';
 import { step } from './steps.ts';
@@ -123,9 +123,7 @@ async function expectOnly(
   );
   await step(`the history has ${failedNames.length} failures`, () => {
     for (const node of cluster) {
-      const names = readEvents(node).flatMap((event) =>
-        event.kind === 'loss' ? [event.node?.name] : [],
-      );
+      const names = listFailures(readEvents(node)).map((each) => each.node);
       // The last machine has joined after the failed one was removed.
       const isNew = node.sh('hostname').trim() === 'host5';
       deepStrictEqual(names, isNew ? [] : failedNames);

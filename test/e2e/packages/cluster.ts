@@ -58,11 +58,15 @@ export async function createResource(machine: Machine): Promise<void> {
   });
 }
 
-/** Whether each exporter reads Pacemaker, and has a report with quorum from both nodes. */
+/** Whether each exporter reads Pacemaker, and sees quorum and the other exporter. */
 export function exchangesReports(cluster: Cluster): boolean {
   return cluster.every((node) => {
-    const { views, pacemakerUp } = JSON.parse(node.get('/api/v1/state'));
-    return views[1]?.quorate && views[2]?.quorate && pacemakerUp;
+    const metrics = node.get('/metrics');
+    return [
+      /^pacemaker_up 1$/m,
+      /^corosync_quorum_quorate 1$/m,
+      /(^corosync_cpg_group_members\{group="corosync-exporter",.*\} 1\n){2}/m,
+    ].every((pattern) => pattern.test(metrics));
   });
 }
 

@@ -22,11 +22,6 @@ export async function testDeb(
     machine.copy(findPackage('deb'), '/root/exporter.deb');
     machine.copy(findPackage('deb', release), '/root/earlier.deb');
     await machine.boot();
-    // The earlier unit needs this override to start in an unprivileged container.
-    const override = '/run/systemd/system/corosync-exporter.service.d';
-    machine.sh(
-      `mkdir -p ${override}; printf '[Service]\\nPrivateUsers=no\\n' > ${override}/override.conf`,
-    );
     const install = 'apt-get install --yes /root/exporter.deb';
     const remove = 'apt-get remove --yes corosync-exporter';
     await testUpgrades(machine, {
@@ -40,7 +35,6 @@ export async function testDeb(
       () => machine.sh('find /etc -name "corosync-exporter*"') === '',
     );
 
-    machine.sh(`rm -r ${override}`);
     machine.forbidUserNamespaces();
     // Unpacks twice, as happens when a dependency was missing at the first attempt.
     machine.sh(

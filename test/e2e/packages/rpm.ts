@@ -1,3 +1,4 @@
+import { LATEST_RELEASE } from '../../support/releases.ts';
 import { isUp, type PackageCommands, testRemoval, testUpgrades } from './lifecycle.ts';
 import { Machine } from './machine.ts';
 import { findPackage } from './releases.ts';
@@ -42,7 +43,7 @@ const PACKAGE_MANAGERS = {
   },
 } as const;
 
-/** Installs the rpm, upgrades to it from 0.6.0 and removes it, with Debian's dnf or zypper. */
+/** Installs the rpm, upgrades to it from the latest release and removes it, with Debian's dnf or zypper. */
 export async function testRpm(
   suite: Suite,
   manager: keyof typeof PACKAGE_MANAGERS,
@@ -57,7 +58,7 @@ export async function testRpm(
   const machine = new Machine(suite, 'full');
   try {
     machine.copy(findPackage('rpm'), '/root/exporter.rpm');
-    machine.copy(findPackage('rpm', '0.6.0'), '/root/earlier.rpm');
+    machine.copy(findPackage('rpm', LATEST_RELEASE), '/root/earlier.rpm');
     await machine.boot();
     // Debian 12's rpm has its database in the home directory, where zypper does not look.
     machine.sh("mkdir -p /etc/rpm && echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros");

@@ -119,19 +119,4 @@ export const coldStartScenarios: readonly NotificationScenario[] = [
       await waitSeconds(DELIVERY_SECONDS);
     },
   },
-  {
-    name: 'cold start: the rules of 1.2.2 page for a Pacemaker that runs nowhere',
-    estimatedSeconds: 200,
-    setup: { ...SETUP, rules: '1.2.2' },
-    async play(cluster) {
-      const { site, alertmanagers } = cluster;
-      await bootWithoutCluster(site);
-      await Promise.all(site.lab.nodes.map((node) => node.start()));
-      await expectWithin(cluster, PAGE_SECONDS + 60, 'the page', () =>
-        [...alertmanagers.values()].every((each) =>
-          each.listIncidents().some(({ title }) => title.includes('Pacemaker')),
-        ),
-      );
-    },
-  },
 ];

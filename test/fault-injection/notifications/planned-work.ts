@@ -1,6 +1,7 @@
 import { bootNodes, type ClusterStack } from '../../lab/cluster-stack.ts';
 import { runMayRebootOnNode } from '../../lab/may-reboot.ts';
 import { pollUntil } from '../../lab/processes.ts';
+import { LATEST_RELEASE } from '../../support/releases.ts';
 import { editConfig, shutDown, startExporter } from '../actions.ts';
 import type { ClusterSetup } from '../monitored-cluster.ts';
 import {
@@ -77,7 +78,7 @@ export const plannedWorkScenarios: readonly NotificationScenario[] = [
   createPlannedWork(
     'an upgrade of the exporters',
     60,
-    { releases: ['1.0.0', '1.0.0', '1.0.0'] },
+    { releases: [LATEST_RELEASE, LATEST_RELEASE, LATEST_RELEASE] },
     async (site) => {
       for (const exporter of site.exporters) {
         await exporter.stop('SIGTERM');

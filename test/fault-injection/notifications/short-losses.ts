@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import type { ClusterStack } from '../../lab/cluster-stack.ts';
 import { getConfigFilePath } from '../../lab/exporter.ts';
 import type { Lab } from '../../lab/lab.ts';
+import { LATEST_RELEASE } from '../../support/releases.ts';
 import { rebootCleanly, startExporter } from '../actions.ts';
 import type { ClusterSetup } from '../monitored-cluster.ts';
 import {
@@ -99,7 +100,9 @@ const createOtherEvent = (
 /** Losses of quorum that fall between two scrapes, and events that also raise their counter. */
 export const shortLossScenarios: readonly NotificationScenario[] = [
   createShortLoss('three nodes', {}),
-  createShortLoss('three exporters of 1.0.2', { releases: ALL.map(() => '1.0.2') }),
+  createShortLoss(`three exporters of ${LATEST_RELEASE}`, {
+    releases: ALL.map(() => LATEST_RELEASE),
+  }),
   createShortLoss('two nodes with metrics-only', {
     nodes: 2,
     prepare: switchToMetricsOnly,

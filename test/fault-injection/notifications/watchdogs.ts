@@ -117,9 +117,6 @@ const createSwitchFailure = (
 export const watchdogScenarios: readonly NotificationScenario[] = [
   createSwitchFailure('the first node', [1]),
   createSwitchFailure('the other nodes', [2, 3]),
-  // The rules of 1.2.0 began to match the exporter's sentences about a watchdog, which are frozen
-  // since. So the release before that and the latest one stand for the others.
-  createSwitchFailure('the other nodes, and exporters of 1.1.0', [2, 3], '1.1.0'),
   createSwitchFailure(
     `the other nodes, and exporters of ${LATEST_RELEASE}`,
     [2, 3],

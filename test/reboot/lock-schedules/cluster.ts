@@ -136,8 +136,6 @@ export class ModelExporter {
           ? {
               quorate: true,
               boot: peer.node.bootId,
-              answersLockRequests: true,
-              answersDryRun: true,
             }
           : undefined;
       },

@@ -110,7 +110,6 @@ function* reportDownLink(
           SHOW_LINKS,
         ),
         alertingNode: observer.name,
-        legacyAbout: `Link ${link} between ${from.name} and ${to.name}`,
       },
     );
     return;

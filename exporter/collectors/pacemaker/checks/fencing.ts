@@ -19,7 +19,6 @@ export const PacemakerFenceRace = defineCheck({
   summary: 'Both nodes could fence each other',
   impact: 'A network failure can power off both nodes at the same time.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['Pacemaker', 'could switch off both nodes'],
   needs: ['status', 'configuration'],
   needsToResolve: ['votes'],
   find: (inputs, check) => findFenceRace(inputs.status, inputs, check),
@@ -60,7 +59,6 @@ export const PacemakerFenceDeviceUnavailable = defineCheck({
   summary: 'Fence device {resource} is unavailable',
   impact: 'If a node cannot be fenced, Pacemaker does not recover its resources.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{resource}', 'is not ready to fence'],
   needs: ['assessment'],
   needsToResolve: ['simulation'],
   find: ({ assessment }, check) => findUnavailableFenceDevices(assessment, check),
@@ -76,7 +74,6 @@ export const PacemakerFencingDisabled = defineCheck({
   summary: 'Fencing is disabled',
   impact: 'After a failure, two nodes can run the same resource and corrupt its data.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['Pacemaker', 'does not fence'],
   needs: ['status'],
   find: function* ({ status }, check) {
     if (status.fencingEnabled) return;

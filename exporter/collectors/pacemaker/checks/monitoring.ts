@@ -58,7 +58,6 @@ export const PacemakerDown = defineCheck({
   perInstance: true,
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'unknown', permanent: false },
-  legacy: ['Pacemaker on {node}', 'does not answer'],
   needs: ['isResponding', 'localNodeName'],
   find: function* ({ isResponding, localNodeName }, check) {
     if (isResponding) return;

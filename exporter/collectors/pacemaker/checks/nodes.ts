@@ -35,20 +35,17 @@ export const PacemakerNodeUnclean = defineCheckVariants(
   {
     unfenced: {
       summary: '{node} is unclean and has not been fenced',
-      legacy: ['{node}', 'is not fenced'],
     },
     unconfirmed: {
       summary: '{node} is unclean, and fencing is disabled',
       impact:
         'Pacemaker can start the resources of {node} elsewhere, although they may still run there.',
-      legacy: ['{node}', 'has not finished joining'],
     },
     joining: {
       pendingSeverity: 'info',
       summary: '{node} has not finished joining',
       impact: 'Pacemaker starts nothing on {node}, and recovery can stop on all nodes.',
       blocksRebootOf: 'others',
-      legacy: ['{node}', 'has not finished joining'],
     },
   },
 );
@@ -63,7 +60,6 @@ export const PacemakerStaleNode = defineCheck({
   impact: 'With fencing, Pacemaker may try to fence it before it starts resources.',
   isLikelyCause: true,
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'is still listed by Pacemaker'],
   needs: ['status', 'removedNodes', 'configuration'],
   find: ({ status, removedNodes }, check) =>
     findRemovedNodes(status, removedNodes, check),
@@ -79,10 +75,8 @@ export const PacemakerNoDc = defineCheck({
   summary: 'Pacemaker has no Designated Controller',
   impact: 'Running resources continue, but none is started or recovered.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
-  blocksRebootOf: 'others',
+  blocksRebootOf: 'all',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['Pacemaker', 'recovers nothing'],
   needs: ['status'],
   find: ({ status }, check) => findMissingDc(status, check),
 });
@@ -107,14 +101,12 @@ export const PacemakerUnattended = defineCheckVariants(
       summary: '{node} is in standby',
       impact: 'The node cannot take over resources.',
       blocksRebootOf: 'others',
-      legacy: ['{node}', 'is in standby'],
     },
     pending: {
       isPlannedWork: true,
       summary: '{node} has not joined Pacemaker',
       impact: 'The node cannot take over resources.',
       blocksRebootOf: 'others',
-      legacy: ['{node}', 'is in standby'],
     },
     maintenance: {
       isPlannedWork: true,
@@ -122,14 +114,12 @@ export const PacemakerUnattended = defineCheckVariants(
       impact:
         'While {node} is up, Pacemaker does not monitor or recover its resources.',
       blocksRebootOf: 'others',
-      legacy: ['{node}', 'is in maintenance'],
     },
     cluster: {
       isPlannedWork: true,
       labels: [],
       summary: 'The cluster is in maintenance mode',
       impact: 'Pacemaker does not monitor or recover any resource.',
-      legacy: ['Pacemaker', 'is in maintenance mode'],
     },
     unmanaged: {
       labels: ['resource'],
@@ -154,7 +144,6 @@ export const PacemakerNodeShuttingDown = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   rebootRefusal: { kind: 'harmful', permanent: false },
-  legacy: ['{node}', 'is shutting down'],
   needs: ['status'],
   find: ({ status }, check) => findNodeShutdownProblems(status, check),
 });

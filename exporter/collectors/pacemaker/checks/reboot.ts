@@ -14,7 +14,6 @@ export const PacemakerRebootWouldDuplicateResource = defineCheck({
   impact: 'Both instances could write to the same data, so the reboot is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'harmful', permanent: true },
-  legacy: ['{resource}', 'would run twice'],
   needs: ['riskProblems', 'rebootProblems'],
   needsToResolve: ['simulation'],
   find: ({ riskProblems, rebootProblems }) => riskProblems.concat(rebootProblems),
@@ -36,7 +35,6 @@ export const PacemakerRebootWouldStopResource = defineCheck({
     wayOut:
       'Let {resource} run on another node, pin it to its node with a constraint, or stop it for the reboot.',
   },
-  legacy: ['{resource}', 'would stop'],
   needs: ['riskProblems', 'rebootProblems'],
   needsToResolve: ['simulation'],
   find: ({ riskProblems, rebootProblems }) => riskProblems.concat(rebootProblems),

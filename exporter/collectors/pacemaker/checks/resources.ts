@@ -22,7 +22,6 @@ export const PacemakerResourceFailing = defineCheck({
   summary: '{resource} keeps failing on {node}',
   impact: 'Each failure can interrupt {resource}.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{resource} on {node}', 'keeps failing'],
   needs: ['status', 'time'],
   find: ({ status, time }, check) => findRepeatedFailures(status, time, check),
 });
@@ -52,8 +51,7 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     concernsService: true,
     impact: 'The instances can write to the same data and corrupt it.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
-    blocksRebootOf: 'others',
+    blocksRebootOf: 'all',
     rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['assessment'],
     find: ({ assessment }, check) => findMultipleActiveProblems(assessment, check),
@@ -61,11 +59,9 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
   {
     active: {
       summary: '{resource} is running on several nodes',
-      legacy: ['{resource}', 'runs twice'],
     },
     promoted: {
       summary: '{resource} is promoted on several nodes',
-      legacy: ['{resource}', 'is promoted twice'],
     },
   },
 );
@@ -98,7 +94,6 @@ export const PacemakerCloneNotInterleaved = defineCheck({
   summary: 'The clone of {resource} is not interleaved',
   impact: 'It restarts on all nodes whenever one node rejoins.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{resource}', 'restarts on all nodes when a node comes back'],
   needs: ['riskProblems'],
   needsToResolve: ['simulation'],
   find: ({ riskProblems }) => riskProblems,
@@ -121,17 +116,14 @@ export const PacemakerCloneDegraded = defineCheckVariants(
   {
     stopped: {
       summary: '{resource} is not running on {node}',
-      legacy: ['{resource}', 'is missing on a node'],
     },
     unpromoted: {
       summary: '{resource} is not promoted on {node}',
-      legacy: ['{resource}', 'is not promoted on a node'],
     },
     failed: {
       // During a planned start or stop, crm_mon can also show a failure that is over.
       summary: '{resource} is marked as failed on {node}',
       rebootRefusal: { kind: 'harmful', permanent: false },
-      legacy: ['{resource}', 'is failing'],
     },
   },
 );
@@ -144,7 +136,6 @@ export const PacemakerMonitorMissing = defineCheck({
   summary: '{resource} has no recurring monitor',
   impact: 'Pacemaker does not notice if it crashes.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{resource}', 'has no recurring monitor'],
   // The first monitor runs a moment after the start.
   needs: ['status', 'simulation'],
   find: ({ status }, check) => findResourcesWithoutMonitor(status, check),

@@ -25,7 +25,6 @@ export const PacemakerSbdDown = defineCheck({
   impact:
     'Fencing {node} through SBD can appear to succeed while it keeps running, so resources could run twice.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'ignores fencing'],
   needs: ['mayBeInstalled', 'groups', 'members', 'configuration'],
   uses: ['localId'],
   find: (inputs, check) => findNodesWithoutSbd(inputs, 'stopped', check),
@@ -43,7 +42,6 @@ export const PacemakerSbdMissing = defineCheck({
   summary: '{node} runs Pacemaker without sbd',
   impact: 'The node would ignore a fencing request through SBD.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'ignores fencing'],
   needs: ['mayBeInstalled', 'groups', 'members', 'configuration'],
   uses: ['localId'],
   find: (inputs, check) => findNodesWithoutSbd(inputs, 'neverSeen', check),
@@ -60,7 +58,6 @@ export const PacemakerSbdCannotFence = defineCheck({
     'A fencing message must reach more than half of the SBD devices, so {node} can fence no other node with them.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
-  legacy: ['{device}', 'does not answer sbd'],
   needs: ['mayBeInstalled', 'sbd', 'localNodeName'],
   find: ({ sbd, localNodeName }, check) =>
     canSbdFence(sbd) ? [] : findLostSbdDevices(sbd, localNodeName, check),
@@ -77,7 +74,6 @@ export const PacemakerSbdDeviceDown = defineCheck({
   impact: 'Fencing has lost redundancy, and may wait for the device.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
-  legacy: ['{device}', 'does not answer sbd'],
   needs: ['mayBeInstalled', 'sbd', 'localNodeName'],
   find: ({ sbd, localNodeName }, check) =>
     canSbdFence(sbd) ? findLostSbdDevices(sbd, localNodeName, check) : [],

@@ -31,26 +31,21 @@ export const PacemakerResourceDown = defineCheckVariants(
     stopped: {
       // It can still run on a node that is cut off, or has left in maintenance mode.
       summary: '{resource} is not running on any online node',
-      legacy: ['{resource}', 'is down'],
     },
     blocked: {
       summary: '{resource} is blocked',
       impact: 'Pacemaker cannot stop {resource}, so it does not recover it.',
-      legacy: ['{resource}', 'is blocked'],
     },
     failed: {
       summary: '{resource} has failed',
-      legacy: ['{resource}', 'is failing'],
     },
     partial: {
       summary: '{resource} is only partly running',
       impact: 'Clients cannot use the members of {resource} that are stopped.',
-      legacy: ['{resource}', 'is incomplete'],
     },
     unpromoted: {
       summary: '{resource} has no promoted instance',
       impact: 'Clients that need the primary of {resource} cannot use it.',
-      legacy: ['{resource}', 'is not promoted'],
     },
   },
 );
@@ -77,11 +72,9 @@ export const PacemakerResourceStarting = defineCheckVariants(
   {
     starting: {
       summary: '{resource} is still starting',
-      legacy: ['{resource}', 'is starting'],
     },
     moving: {
       summary: '{resource} may still be moving',
-      legacy: ['{resource}', 'is moving'],
     },
   },
 );
@@ -102,7 +95,6 @@ export const PacemakerFailoverNotReady = defineCheck({
     { id: 'PacemakerFailoverUnknown', equal: 'resource' },
   ],
   rebootRefusal: { kind: 'harmful', permanent: true },
-  legacy: ['{resource}', 'cannot fail over'],
   needs: ['serviceProblems'],
   needsToResolve: ['simulation', 'localPrediction'],
   find: ({ serviceProblems }) => serviceProblems,
@@ -122,7 +114,6 @@ export const PacemakerFailoverUnknown = defineCheck({
   impact: 'The resource might stay down if its node failed.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'unknown', permanent: false },
-  legacy: ['{resource}', 'might not fail over'],
   needs: ['serviceProblems'],
   find: ({ serviceProblems }) => serviceProblems,
 });

@@ -95,7 +95,7 @@ export function parsePacemakerStatus(
   state = attachObstaclesToResources(state, parseSimulatedObstacles(reasonsXml));
   return {
     ...state,
-    source: { statusXml, cib, hosts },
+    source: { statusXml, cib },
     fencingTimeouts: readCibFencingTimeouts(cib, state.resources, root),
     findings: parseSimulatedResourceRisks(reasonsXml),
     reboot: parseRebootSimulation(reasonsXml),

@@ -67,18 +67,11 @@ export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[
       otherNode: other ?? '',
     }));
 
-/**
- * Parses the result of the simulated reboot of the local node from reasons.xml: its `proof`
- * element or, from pacemaker-status 0.7.0, its `reboot` element. Undefined if it has neither.
- */
+/** Parses the simulated reboot of the local node: the `proof` element of reasons.xml, if any. */
 export function parseRebootSimulation(xml: string): RebootSimulation | undefined {
-  const elements = parseXml(xml);
-  const proof = elements.find(({ tagName }) => tagName === 'proof');
-  const element = proof ?? elements.find(({ tagName }) => tagName === 'reboot');
+  const element = parseXml(xml).find(({ tagName }) => tagName === 'proof');
   if (element === undefined) return undefined;
-  const { node, complete, phase } = element.attributes;
-  const legacyState = complete === 'true' ? 'complete' : 'failed';
-  const state = proof ? String(proof.attributes.state) : legacyState;
+  const { node, state, phase } = element.attributes;
   const children = listChildren(element);
   const risks = children.flatMap((child) => readRebootRisk(child) ?? []);
   const interruptions = children.flatMap((child) => readInterruption(child) ?? []);
@@ -89,9 +82,8 @@ export function parseRebootSimulation(xml: string): RebootSimulation | undefined
   return {
     node: String(node),
     state: isUnderstood
-      ? readKind(state, REBOOT_SIMULATION_STATES).kind
+      ? readKind(String(state), REBOOT_SIMULATION_STATES).kind
       : 'unrecognized',
-    isLegacy: proof === undefined,
     phase: phase ?? undefined,
     exceededLimit: state === 'limit' ? describeLimit(element) : undefined,
     risks,

@@ -5,8 +5,8 @@ import { listLinkQualityFaults } from '../../../../exporter/collectors/links/qua
 import { buildLinkQualityPeerReport } from '../../../../exporter/collectors/links/quality/peer-report.ts';
 import { findSingleLinkHint } from '../../../../exporter/collectors/links/quality/single-link-hint.ts';
 import {
-  decodePeerReport,
-  encodePeerReport,
+  decodePeerGroupMessage,
+  encodePeerGroupMessage,
 } from '../../../../exporter/formats/peer-messages.ts';
 import { selectProblemsAlertedByThisNode } from '../../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../../exporter/health/state.ts';
@@ -65,7 +65,12 @@ function buildMeasuredCluster(
       );
     const { networkIsolationCount } = options;
     const linkQuality = buildLinkQualityPeerReport({ links, networkIsolationCount });
-    return [id, decodePeerReport(encodePeerReport({ ...report, linkQuality }) ?? '')];
+    return [
+      id,
+      decodePeerGroupMessage(
+        encodePeerGroupMessage({ kind: 'report', report: { ...report, linkQuality } }),
+      )?.report,
+    ];
   });
   return { ...state, peerReports: Object.fromEntries(reports) };
 }
@@ -304,7 +309,9 @@ test('any link quality in a received report is rejected, or gives faults with va
   let accepted = 0;
   fc.assert(
     fc.property(orJunk(wireLinks), (links) => {
-      const report = decodePeerReport(JSON.stringify({ quorate: true, links }));
+      const report = decodePeerGroupMessage(
+        JSON.stringify({ quorate: true, links }),
+      )?.report;
       if (report === undefined) return;
       accepted += 1;
       const peerReports = { ...state.peerReports, 1: report };
