@@ -115,7 +115,7 @@ test('two nodes that each keep quorum in a split have lost none', async () => {
 test('the page summarizes many losses, and always shows one that continues', async () => {
   const cluster = await play(`${`${SPLIT}, heal, `.repeat(3)}settle, ${ISOLATE}`);
   expect(await cluster.renderPage(1)).toContain(
-    '21 s; node1 has had no quorum for 18 s so far; 2 more losses of quorum',
+    'the cluster had no quorum 3 times, for at most 21 s each; node1 has had no quorum for 18 s so far',
   );
 });
 

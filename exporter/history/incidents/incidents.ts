@@ -63,7 +63,7 @@ export interface Incident {
   readonly lacksQuorum: boolean;
   /** The complete list of events, oldest first. */
   readonly entries: readonly IncidentTimelineEntry[];
-  /** A short form of `entries`: its most important entries, oldest first. */
+  /** A short form of `entries`: its most important entries and its end, oldest first. */
   readonly keyEntries: readonly IncidentTimelineEntry[];
   /**
    * How serious the incident's most important event is, from 0 (routine) to 7 (a node
@@ -78,6 +78,8 @@ export interface IncidentTimelineEntry {
   readonly text: string;
   readonly detail: string | undefined;
   readonly importance: number;
+  /** The kind of its events. Undefined for the end of an alert. */
+  readonly kind?: ClusterEvent['kind'];
   /** If the entry is about nodes that left: which ones, and how. See `getDepartureKey`. */
   readonly departureKey?: string | undefined;
 }
@@ -106,6 +108,14 @@ interface NodeWithLinks extends Node {
 
 const DAY_MS = 24 * 3_600_000;
 const MAX_KEY_ENTRIES = 12;
+/** The kinds of event that change one state: that of quorum, the members, Corosync, the links or a service. */
+const KINDS_BY_STATE: readonly (readonly ClusterEvent['kind'][])[] = [
+  ['quorum'],
+  ['membership', 'loss'],
+  ['up', 'down'],
+  ['links'],
+  ['failed', 'started', 'promoted', 'stopped', 'demoted', 'available', 'unavailable'],
+];
 /** How much later than the loss of quorum that it caused a shutdown can be dated. */
 const NOTICE_DELAY_MS = 10_000;
 
@@ -257,6 +267,7 @@ function summarize(events: readonly ClusterEvent[], context: SummaryContext): In
         ),
         detail: describeEvent(group[0])[1],
         importance: rate(group[0]),
+        kind: group[0].kind,
         departureKey: getDepartureKey(group),
       }),
     )
@@ -325,19 +336,22 @@ function describeEndOfAlert(event: ClusterEvent): IncidentTimelineEntry | [] {
 }
 
 /**
- * Returns the most important entries, each at its own time. Every text gets a place before any
- * is repeated, so that a flapping link does not hide the rest.
+ * Returns the most important entries, each at its own time. A recovery has a low importance, so
+ * the last change of each state comes first. Then every text gets a place before any is
+ * repeated, so that a flapping link does not hide the rest.
  */
 function selectKeyEntries(
   entries: readonly IncidentTimelineEntry[],
 ): readonly IncidentTimelineEntry[] {
-  const selected = new Set(
-    [...groupByKeys(entries, ({ text }) => [text]).values()]
-      .flatMap((repeats) => repeats.map((entry, repeat) => ({ entry, repeat })))
-      .sort((a, b) => a.repeat - b.repeat || b.entry.importance - a.entry.importance)
-      .slice(0, MAX_KEY_ENTRIES)
-      .map(({ entry }) => entry),
+  const ending = KINDS_BY_STATE.flatMap((kinds) =>
+    entries.filter(({ kind }) => kind && kinds.includes(kind)).slice(-1),
   );
+  const ranked = [...groupByKeys(entries, ({ text }) => [text]).values()]
+    .flatMap((repeats) => repeats.map((entry, repeat) => ({ entry, repeat })))
+    .sort((a, b) => a.repeat - b.repeat || b.entry.importance - a.entry.importance)
+    .map(({ entry }) => entry);
+  const candidates = new Set([...entries.slice(-1), ...ending, ...ranked]);
+  const selected = new Set([...candidates].slice(0, MAX_KEY_ENTRIES));
   return entries.filter((entry) => selected.has(entry));
 }
 
@@ -356,7 +370,7 @@ function collapseRepeats(
       return {
         ...first,
         importance,
-        text: `${text}, ${repeats.length} times until ${until}`,
+        text: `${text}, ${repeats.length} times until ${until} UTC`,
       };
     },
   );

@@ -9,6 +9,7 @@ import {
   type QuorumPeriodsByEvent,
 } from '../../model/event.ts';
 import { formatSecondsExactly } from '../../model/event-text.ts';
+import { groupBy } from '../../util/group-by.ts';
 import { formatList } from '../../util/text.ts';
 
 /** A loss of quorum, as the head of an incident states it. */
@@ -130,36 +131,50 @@ function wereAllLinksDown(
   return areAllDown();
 }
 
-/** Describes a loss as a clause, such as "node3 had no quorum for 12 s". */
-export function describeQuorumLoss(loss: QuorumLoss): string {
+/**
+ * Describes a loss as a clause, such as "node3 had no quorum for 12 s". With a `count`, it is
+ * the longest of that many losses.
+ */
+export function describeQuorumLoss(loss: QuorumLoss, count = 1): string {
   const { nodeNames, durationMs, isOngoing, isUpperBound } = loss;
   const subject = nodeNames ? formatList(nodeNames) : 'the cluster';
   const duration =
     durationMs < 1000
       ? 'less than 1 s'
-      : `${isUpperBound ? 'at most ' : ''}${formatSecondsExactly(Math.round(durationMs / 1000))}`;
+      : `${isUpperBound || count > 1 ? 'at most ' : ''}${formatSecondsExactly(Math.round(durationMs / 1000))}`;
+  const period = count > 1 ? `${count} times, for ${duration} each` : `for ${duration}`;
   const text = isOngoing
-    ? `${subject} has had no quorum for ${duration} so far`
-    : `${subject} had no quorum for ${duration}`;
+    ? `${subject} has had no quorum ${period} so far`
+    : `${subject} had no quorum ${period}`;
   if (!loss.wereAllLinksDown) return text;
   const links = nodeNames ? `${nodeNames.length > 1 ? 'their' : 'its'} links` : 'links';
   return `${text}, and all ${links} were down`;
 }
 
-/** Describes a few losses, and counts the others. One that lasts and the longest ones are preferred. */
+/**
+ * Describes a few losses, and counts the others. One that lasts and the longest ones are
+ * preferred. Losses that differ only in their time share a clause.
+ */
 export function summarizeQuorumLosses(losses: readonly QuorumLoss[]): string {
-  const omitted = [...losses]
+  const groups = Array.from(
+    groupBy(losses, ({ nodeNames, isOngoing, wereAllLinksDown }) =>
+      JSON.stringify([nodeNames, isOngoing, wereAllLinksDown]),
+    ).values(),
+    (group) => ({
+      longest: group.reduce((a, b) => (b.durationMs > a.durationMs ? b : a)),
+      count: group.length,
+    }),
+  );
+  const omitted = [...groups]
     .sort(
-      (a, b) =>
+      ({ longest: a }, { longest: b }) =>
         Number(b.isOngoing) - Number(a.isOngoing) || b.durationMs - a.durationMs,
     )
     .slice(MAX_SUMMARIZED_LOSSES);
-  const clauses = losses
-    .filter((loss) => !omitted.includes(loss))
-    .map(describeQuorumLoss);
-  if (omitted.length > 0)
-    clauses.push(
-      `${omitted.length} more ${omitted.length > 1 ? 'losses' : 'loss'} of quorum`,
-    );
+  const clauses = groups
+    .filter((group) => !omitted.includes(group))
+    .map(({ longest, count }) => describeQuorumLoss(longest, count));
+  const more = omitted.reduce((sum, { count }) => sum + count, 0);
+  if (more > 0) clauses.push(`${more} more ${more > 1 ? 'losses' : 'loss'} of quorum`);
   return clauses.join('; ');
 }
