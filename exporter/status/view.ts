@@ -13,6 +13,7 @@ import { type LinkOverview, listLinkOverviews } from './link-overview.ts';
 import { removeSshToLocalNode } from './local-commands.ts';
 import { listNodeOverviews, type NodeOverview } from './node-overview.ts';
 import { listDisplayedProblems } from './problems.ts';
+import { getRebootLockOverview, type RebootLockOverview } from './reboot-lock.ts';
 import { listServiceOverviews, type ServiceOverview } from './service-overview.ts';
 import { type HealthSummary, summarizeHealth } from './summary.ts';
 
@@ -33,6 +34,7 @@ export interface ClusterView {
     | undefined;
   /** What the local watchdog does without quorum. */
   readonly watchdog: string | undefined;
+  readonly rebootLock: RebootLockOverview;
 }
 
 /** Builds the view of a cluster state. `problems` replaces the state's own list of problems. */
@@ -57,5 +59,6 @@ export function buildClusterView(
       event.kind === 'fenced' ? event : [],
     )[0],
     watchdog: state.manager.watchdog,
+    rebootLock: getRebootLockOverview(state),
   };
 }

@@ -712,7 +712,7 @@ export class SimulatedCluster {
     const html = await this.renderPage(id);
     const section = /<section id="history">.*<\/section>/s.exec(html)?.[0] ?? '';
     return section
-      .split(/(?=<details|<p>)/)
+      .split(/(?=<details|<p[ >])/)
       .slice(1, -1)
       .map((incident) => toHeadline(incident.replace(/<ol>.*/s, '')));
   }
@@ -757,9 +757,10 @@ export class SimulatedCluster {
 export const at = (clock: string, date = '2026-07-15') =>
   Date.parse(`${date}T${clock}Z`);
 
-/** Strips the tags and the details that follow a headline, and shortens the phrase for a crash. */
+/** Strips the tags, the time zone and the details that follow a headline, and shortens the phrase for a crash. */
 const toHeadline = (html: string) =>
   html
+    .replaceAll(' UTC', '')
     .replace(/<small class="quorum">.*?<\/small>/, '')
     .replace(
       /(no fencing or|it could not reach|(?<=<small>)(out of the cluster )?for \d+ (s|min|h)|the whole cluster was).*/,

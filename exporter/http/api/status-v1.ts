@@ -11,6 +11,7 @@ import {
   type LinkOverview,
 } from '../../status/link-overview.ts';
 import type { NodeOverview } from '../../status/node-overview.ts';
+import type { RebootLockOverview } from '../../status/reboot-lock.ts';
 import type { ServiceOverview } from '../../status/service-overview.ts';
 import { buildClusterView } from '../../status/view.ts';
 import {
@@ -162,7 +163,7 @@ export function serializeStatusV1(
       state,
     ),
     pastChecks: serializeFailingChecksV1(pastProblems, state),
-    rebootLock: serializeRebootLock(state),
+    rebootLock: serializeRebootLock(view.rebootLock),
     lastFencing: lastFencing && {
       node: lastFencing.node,
       by: lastFencing.by,
@@ -222,16 +223,11 @@ const serializeService = (service: ServiceOverview): ServiceJsonV1 => ({
   command: service.command,
 });
 
-function serializeRebootLock(state: ClusterState): RebootLockJsonV1 {
-  const { rebootLockHolder: holder, rebootLockExpiresAt: expiresAt } = state;
-  if (holder !== undefined)
-    return {
-      state: 'held',
-      node: holder.name,
-      expiresAt: expiresAt === undefined ? undefined : formatRfc3339Time(expiresAt),
-    };
-  // Only a member of the exporters' CPG group learns of a lock.
-  const isKnown =
-    state.up && state.peerGroupStats && !state.failingDispatches?.includes('cpg');
-  return { state: isKnown ? 'free' : 'unknown' };
+function serializeRebootLock(lock: RebootLockOverview): RebootLockJsonV1 {
+  if (lock.state !== 'held') return lock;
+  const { expiresAt } = lock;
+  return {
+    ...lock,
+    expiresAt: expiresAt === undefined ? undefined : formatRfc3339Time(expiresAt),
+  };
 }

@@ -12,11 +12,10 @@ import {
   type IncidentTimelineEntry,
 } from '../../history/incidents/incidents.ts';
 import { summarizeQuorumLosses } from '../../history/incidents/quorum-losses.ts';
-import { getStatusIfAvailable } from '../../model/component.ts';
 import { type Html, html } from './html.ts';
+import { formatShortTime, formatTimeOfDay } from './time.ts';
 
 const MAX_INCIDENTS = 10;
-const SHOW_YEAR_AFTER_MS = 300 * 86_400_000;
 
 /**
  * The parts of the history that the visitor has asked to see in full. They are parameters of
@@ -27,44 +26,65 @@ export interface HistoryExpansion {
   readonly showsAllIncidents?: boolean;
   /** A time within the incident whose events are all listed, in milliseconds since the epoch. */
   readonly completeIncidentAt?: number;
+  /**
+   * A time within each incident that is expanded in the browser. It stays so when newer
+   * incidents displace it, or when a peer's events change its beginning, and with that its ID.
+   */
+  readonly expandedIncidentsAt?: readonly number[];
 }
 
-/** Reads the parameters `history=all` and `incident=TIME`. Other values are ignored. */
+/** Reads the parameters `history=all`, `incident=TIME` and `expanded=TIME,TIME`, and no others. */
 export const parseHistoryExpansion = ({
   history,
   incident,
+  expanded,
 }: Readonly<Record<string, unknown>>): HistoryExpansion => ({
   showsAllIncidents: history === 'all',
   ...(typeof incident === 'string' && { completeIncidentAt: Number(incident) }),
+  ...(typeof expanded === 'string' && {
+    expandedIncidentsAt: expanded.split(',').map(Number),
+  }),
 });
 
-/** Renders the most recent incidents. Only the requested one, or else the worst one, is open. */
+/** Renders the most recent incidents. The requested one, or else the worst one, is open. */
 export function renderHistory(
   state: ClusterState,
-  { showsAllIncidents, completeIncidentAt = NaN }: HistoryExpansion,
+  {
+    showsAllIncidents,
+    completeIncidentAt = NaN,
+    expandedIncidentsAt = [],
+  }: HistoryExpansion,
 ): Html {
   const { time, historyStartedAt, pacemaker } = state;
   const all = groupEventsIntoIncidents(state, state.manager);
   const completeSince = findCompleteSince(state.events, historyStartedAt);
   const complete = findIncidentAt(all, completeIncidentAt);
+  const expanded = new Set(expandedIncidentsAt.map((at) => findIncidentAt(all, at)));
   const shown = all.filter(
-    (incident, i) => showsAllIncidents || i < MAX_INCIDENTS || incident === complete,
+    (incident, i) =>
+      showsAllIncidents ||
+      i < MAX_INCIDENTS ||
+      incident === complete ||
+      expanded.has(incident),
   );
   const open = complete ?? findWorstIncident(shown, time);
   const render = (incident: Incident): Html =>
     renderIncident(
       incident,
-      { isOpen: incident === open, isComplete: incident === complete },
+      {
+        isOpen: incident === open || expanded.has(incident),
+        isComplete: incident === complete,
+      },
       time,
     );
   return html`<section id="history"><h2>History</h2>
 ${shown.map(render)}
 ${shown.length < all.length && html`<p><a href="?history=all#history">Show all ${all.length} incidents</a></p>`}
-<p><small>Recorded since ${formatShortTime(historyStartedAt, time)} UTC.${
+<p><small>Recorded since ${formatShortTime(historyStartedAt, time)}.${
     completeSince > historyStartedAt &&
-    ` Complete since ${formatShortTime(completeSince, time)} UTC.`
+    ` Complete since ${formatShortTime(completeSince, time)}.`
   }${
-    getStatusIfAvailable(pacemaker) &&
+    pacemaker.isInstalled === true &&
     ' Older events come from Pacemaker, which keeps only a few.'
   }</small></p></section>`;
 }
@@ -87,9 +107,9 @@ function renderIncident(
   const { title, time, level, impact, keyEntries, entries, downtimes } = incident;
   const quorum = summarizeQuorumLosses(incident.quorumLosses);
   const heading = html`<time datetime="${new Date(time).toISOString()}">${formatShortTime(time, nowMs)}</time> <span class="${level}">${title}</span>${quorum && html` <small class="quorum">${quorum}${impact && ';'}</small>`}`;
-  if (entries.length === 1 && downtimes.length === 0)
-    return html`<p>${heading} <small>${impact || entries[0]?.detail}</small></p>`;
   const id = `incident-${incident.firstEventAt}`;
+  if (entries.length === 1 && downtimes.length === 0)
+    return html`<p id="${id}">${heading} <small>${impact || entries[0]?.detail}</small></p>`;
   const isShortened =
     keyEntries.length < entries.length || downtimes.length > MAX_NAMED_SERVICES;
   const items = isComplete
@@ -104,16 +124,3 @@ const renderEvent = ({ time, text, detail }: IncidentTimelineEntry): Html =>
 
 const renderDowntime = (downtime: ServiceDowntime): Html =>
   html`<li><small>Downtime</small> <span>${downtime.serviceName}: ${formatDowntime(downtime)}${downtime.isStillDown && ' so far'}</span></li>`;
-
-/** Formats a time as "03:12:40", in UTC. */
-export const formatTimeOfDay = (timeMs: number): string =>
-  new Date(timeMs).toISOString().slice(11, 19);
-
-/** Formats a time as "03:12" if it is today, and as "20 Dec, 03:12" otherwise. */
-function formatShortTime(timeMs: number, nowMs: number): string {
-  const getDate = (ms: number) => new Date(ms).toISOString().slice(0, 10);
-  const clock = formatTimeOfDay(timeMs).slice(0, 5);
-  if (getDate(timeMs) === getDate(nowMs)) return clock;
-  const [, day, month, year] = new Date(timeMs).toUTCString().split(' ');
-  return `${Number(day)} ${month}${nowMs - timeMs > SHOW_YEAR_AFTER_MS ? ` ${year}` : ''}, ${clock}`;
-}

@@ -2,16 +2,15 @@ import { createHash } from 'node:crypto';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
 import { getLocalNodeName } from '../../corosync/config.ts';
 import type { ClusterState } from '../../health/state.ts';
-import {
-  formatLinkMeasurements,
-  type LinkOverview,
-} from '../../status/link-overview.ts';
-import { buildClusterView, type ClusterView } from '../../status/view.ts';
-import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
-import { formatTimeOfDay, type HistoryExpansion, renderHistory } from './history.ts';
+import { buildClusterView } from '../../status/view.ts';
+import { renderDetails } from './details.ts';
+import { type HistoryExpansion, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';
 import { renderHealthSummary } from './problems.ts';
+import { PAGE_SCRIPT } from './script.ts';
 import { renderServices } from './services.ts';
+import { STYLE_SHEET } from './style-sheet.ts';
+import { formatTimeOfDay } from './time.ts';
 import { renderTopology } from './topology.ts';
 
 const toHashSource = (text: string): string =>
@@ -24,7 +23,7 @@ const toHashSource = (text: string): string =>
 export const contentSecurityPolicy = [
   "default-src 'none'",
   `style-src ${toHashSource(STYLE_SHEET)}`,
-  `script-src ${toHashSource(REFRESH_SCRIPT)}`,
+  `script-src ${toHashSource(PAGE_SCRIPT)}`,
   "connect-src 'self'",
   "frame-ancestors 'none'",
 ].join('; ');
@@ -49,16 +48,17 @@ export function renderPage(
 <noscript><meta http-equiv="refresh" content="5"></noscript>
 </head>
 <body>
+<aside id="out-of-date" hidden><b role="alert">This page is out of date. <span></span></b> <span></span></aside>
 <main>
 ${renderHeader(clusterName, state)}
 ${renderHealthSummary(summary, state)}
 <div id="cluster">${nodes.length > 0 && renderTopology(view)}</div>
 ${renderDetails(state, view)}
-<div>${services.length > 0 && renderServices(services)}</div>
+${renderServices(services, state)}
 ${renderHistory(state, historyExpansion)}
 <footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/status">Status as JSON</a> <a href="api/v1/history">History as JSON</a></footer>
 </main>
-<script>${new Html(REFRESH_SCRIPT)}</script>
+<script>${new Html(PAGE_SCRIPT)}</script>
 </body>
 </html>
 `.text;
@@ -66,28 +66,7 @@ ${renderHistory(state, historyExpansion)}
 
 function renderHeader(clusterName: string, state: ClusterState): Html {
   const { time, simulated } = state;
-  return html`<header><b>${clusterName}</b> <span>as seen by ${getLocalNodeName(state)} at <time datetime="${new Date(time).toISOString()}">${formatTimeOfDay(time)} UTC</time></span>${
+  return html`<header><b>${clusterName}</b> <span>as seen by ${getLocalNodeName(state)} at <time datetime="${new Date(time).toISOString()}">${formatTimeOfDay(time)}</time></span>${
     simulated && html` <em>Simulated</em>`
   }</header>`;
-}
-
-function renderDetails(
-  { votes }: ClusterState,
-  { links, linkHint, watchdog }: ClusterView,
-): Html {
-  return html`<section id="details"><dl><dt>Votes</dt><dd>${
-    votes
-      ? `${votes.totalVotes} of ${votes.nodeExpectedVotes}, ${votes.quorum} needed for quorum`
-      : 'unknown'
-  }</dd>
-${links.map(renderLink)}
-${linkHint && html`<dt>Hint</dt><dd>${linkHint}</dd>`}
-${watchdog && html`<dt>Watchdog</dt><dd>${watchdog}</dd>`}</dl></section>`;
-}
-
-function renderLink(link: LinkOverview): Html {
-  const measurements = formatLinkMeasurements(link);
-  return html`<dt>Link ${link.number}</dt><dd><span class="${link.level}">${link.stateText}</span>${
-    measurements && html` <small>Worst from this node: ${measurements}</small>`
-  }</dd>`;
 }

@@ -1,12 +1,16 @@
-import { reportsAbsentNode } from '../../health/consequences.ts';
+import { describeAbsence } from '../../corosync/problems/departures.ts';
+import { findReportedAbsence, reportsAbsentNode } from '../../health/consequences.ts';
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
+import { explainAbsence } from '../../model/absence.ts';
 import {
   createAlertProgressFinder,
   describeAlertProgress,
 } from '../../status/alert-progress.ts';
 import type { HealthSummary } from '../../status/summary.ts';
+import { createCommandRenderer } from './command.ts';
 import { type Html, html } from './html.ts';
+import { formatShortTime } from './time.ts';
 
 /**
  * The most problems that the status page lists below the worst one. Further ones are in a
@@ -27,6 +31,7 @@ export function renderHealthSummary(
   }: HealthSummary,
   state: ClusterState,
 ): Html {
+  const renderCommand = createCommandRenderer('summary');
   const findProgress = createAlertProgressFinder(state);
   const renderAlert = ({ checkId, problems }: GroupedProblemsMessage): Html => {
     const progress = findProgress(problems);
@@ -44,8 +49,8 @@ export function renderHealthSummary(
   };
   const renderProblem = (message: GroupedProblemsMessage): Html => {
     const { title, impact, cause, command } = message;
-    return html`<li><b>${title}</b> ${renderAlert(message)}
-<small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small>${renderConsequences(message)}</li>`;
+    return html`<li id="${getElementId(message)}"><b>${title}</b> ${renderAlert(message)}
+<small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: ${renderCommand(command)}`}</small>${renderConsequences(message)}</li>`;
   };
   // For an absent node, the text says whether the cluster has recovered, which matters most.
   const isAboutAbsence = worst?.problems.some(reportsAbsentNode) ?? false;
@@ -58,7 +63,9 @@ ${isAboutAbsence && text && html`<p>${text}</p>`}
 ${
   worst &&
   html`<p>${worst.title !== title && html`<b>${worst.title}</b> `}${renderAlert(worst)}</p>
-${renderExplanation(worst)}${renderConsequences(worst)}`
+<p>${worst.impact}</p>
+<p>${describeCauseBelowHeadline(worst, title, state)}</p>
+<p>${worst.command && html`Next step: ${renderCommand(worst.command)}`}</p>${renderConsequences(worst)}`
 }
 ${!isAboutAbsence && text && html`<p>${text}</p>`}
 <ul>${expanded.map(renderProblem)}</ul>
@@ -66,10 +73,25 @@ ${collapsed.length > 0 && html`<details id="more-problems"><summary>${collapsed.
 ${past.length > 0 && html`<h2>Recent failures</h2><ul id="past-problems">${past.map(renderProblem)}</ul>`}</div>`;
 }
 
-const renderExplanation = ({ impact, cause, command }: GroupedProblemsMessage): Html =>
-  html`<p>${impact}</p>
-${cause && html`<p>Cause: ${cause}.</p>`}
-${command && html`<p>Next step: <code>${command}</code></p>`}`;
+/** An ID lets a refresh keep the element of a problem when others come and go. */
+const getElementId = ({ checkId, problems: [first] }: GroupedProblemsMessage): string =>
+  ['problem', checkId, ...Object.values(first?.labels ?? {})].join('-');
+
+/** If the headline already says how a node left, only the time and the evidence remain to be said. */
+function describeCauseBelowHeadline(
+  { cause, problems: [first] }: GroupedProblemsMessage,
+  headline: string,
+  state: ClusterState,
+): string {
+  const absence =
+    first && reportsAbsentNode(first) && findReportedAbsence(first, state);
+  if (absence && cause === describeAbsence(absence, state.time)) {
+    const { describe, detail } = explainAbsence(absence);
+    if (headline === describe(absence.node.name))
+      return `Out of the cluster since ${formatShortTime(absence.time, state.time)}${detail ? ` (${detail})` : ''}.`;
+  }
+  return cause ? `Cause: ${cause}.` : '';
+}
 
 const renderConsequence = ({ checkId, title, cause }: GroupedProblemsMessage): Html =>
   html`<small>${title}${cause && `: ${cause}`}. ${renderReferenceLink(checkId)}</small>`;

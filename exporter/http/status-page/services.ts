@@ -1,9 +1,12 @@
+import type { ClusterState } from '../../health/state.ts';
+import type { NoStatusReason } from '../../model/component.ts';
 import {
   isServiceWithoutProblem,
   mergeServicesWithSameStatus,
   type ServiceOverview,
 } from '../../status/service-overview.ts';
 import { formatList, pluralize } from '../../util/text.ts';
+import { type CommandRenderer, createCommandRenderer } from './command.ts';
 import { type Html, html } from './html.ts';
 
 /**
@@ -12,31 +15,78 @@ import { type Html, html } from './html.ts';
  */
 const MAX_EXPANDED_SERVICES = 10;
 
-/** Renders the table of services, with where each one runs and whether it can fail over. */
-export function renderServices(services: readonly ServiceOverview[]): Html {
+const NO_STATUS_TEXTS: Readonly<Record<NoStatusReason, string>> = {
+  unwatched: 'is not monitored on this node',
+  silent: 'does not report its status on this node',
+  outdated: 'has no current status on this node',
+};
+
+/**
+ * Renders the table of services, with where each one runs and whether it can fail over. The
+ * section is omitted only if the cluster is known to have no services.
+ */
+export function renderServices(
+  services: readonly ServiceOverview[],
+  state: ClusterState,
+): Html | false {
+  const unknown = explainUnknownServices(state);
+  if (services.length === 0 && unknown.length === 0) return false;
+  const renderCommand = createCommandRenderer('services');
   const content =
     services.length <= MAX_EXPANDED_SERVICES
-      ? renderTable(services)
-      : renderProblemsAndCollapsedRest(services);
-  return html`<section id="services"><h2>Services</h2>${content}</section>`;
+      ? renderTable(services, renderCommand)
+      : renderProblemsAndCollapsedRest(services, renderCommand);
+  return html`<section id="services"><h2>Services</h2>${unknown.map(
+    (reason) => html`<p><b>Unknown:</b> ${reason}.</p>`,
+  )}${content}</section>`;
 }
 
-function renderProblemsAndCollapsedRest(services: readonly ServiceOverview[]): Html {
+/** Lists the reasons why services can be missing from the table. */
+function explainUnknownServices({
+  pacemaker,
+  proxmox,
+}: ClusterState): readonly string[] {
+  const managers = [
+    { name: 'Pacemaker', ...pacemaker },
+    { name: 'Proxmox VE', ...proxmox },
+  ].filter(({ status }) => status === undefined);
+  const reasons = managers
+    .filter(({ isInstalled }) => isInstalled)
+    .map(
+      ({ name, noStatusReason = 'outdated' }) =>
+        `${name} ${NO_STATUS_TEXTS[noStatusReason]}`,
+    );
+  const undetected = managers
+    .filter(({ isInstalled }) => isInstalled === undefined)
+    .map(({ name }) => name);
+  return reasons.length > 0 || undetected.length === 0
+    ? reasons
+    : [`the exporter cannot tell whether the cluster runs ${undetected.join(' or ')}`];
+}
+
+function renderProblemsAndCollapsedRest(
+  services: readonly ServiceOverview[],
+  renderCommand: CommandRenderer,
+): Html {
   const healthy = services.filter(isServiceWithoutProblem);
   const unhealthy = services.filter((each) => !isServiceWithoutProblem(each));
-  return html`${unhealthy.length > 0 && renderTable(mergeServicesWithSameStatus(unhealthy))}
-${healthy.length > 0 && html`<details id="healthy-services"><summary>${healthy.length} ${pluralize('service', healthy.length)} without a problem</summary>${renderTable(healthy)}</details>`}`;
+  return html`${renderTable(mergeServicesWithSameStatus(unhealthy), renderCommand)}
+${healthy.length > 0 && html`<details id="healthy-services"><summary>${healthy.length} ${pluralize('service', healthy.length)} without a problem</summary>${renderTable(healthy, renderCommand)}</details>`}`;
 }
 
-const renderTable = (services: readonly ServiceOverview[]): Html =>
+const renderTable = (
+  services: readonly ServiceOverview[],
+  renderCommand: CommandRenderer,
+): Html | false =>
+  services.length > 0 &&
   html`<table><thead><tr><th>Name</th><th>State</th><th>Nodes</th><th>Failover</th></tr></thead>
-<tbody>${services.map(renderRow)}</tbody></table>`;
+<tbody>${services.map((each) => renderRow(each, renderCommand))}</tbody></table>`;
 
-function renderRow(service: ServiceOverview): Html {
+function renderRow(service: ServiceOverview, renderCommand: CommandRenderer): Html {
   const { names, members, level, state, location, failover, reason, command } = service;
-  return html`<tr><th scope="row">${formatList(names)}${members.length > 0 && html` <small>${formatList(members)}</small>`}</th>
+  return html`<tr id="service-${names[0]}"><th scope="row">${formatList(names)}${members.length > 0 && html` <small>${formatList(members)}</small>`}</th>
 <td class="${failover ? 'good' : level}">${state}${service.note && html` <small>(${service.note})</small>`}</td><td>${location}</td><td class="${level}">${failover?.text}</td></tr>${
     reason &&
-    html`<tr class="reason"><td colspan="4">Cause: ${reason}. ${command && html`Next step: <code>${command}</code>`}</td></tr>`
+    html`<tr class="reason"><td colspan="4">Cause: ${reason}. ${command && html`Next step: ${renderCommand(command)}`}</td></tr>`
   }`;
 }

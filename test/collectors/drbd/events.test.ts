@@ -31,7 +31,7 @@ test('the history shows a disconnect, and the recovery of the last replica', asy
   const resyncing = { replication: 'SyncSource', disk: 'Inconsistent', since };
 
   expect(await renderWith(disconnected, disconnected)).toContain(
-    '15 Dec, 03:12 DRBD lost the connection to node2 db and web',
+    '15 Dec, 03:12 UTC DRBD lost the connection to node2 db and web',
   );
   expect(await renderWith({}, resyncing)).not.toContain('all data');
   // The recovery belongs to the same incident, even a week later.

@@ -74,9 +74,10 @@ export const formatRebootableNodes = (state: ClusterState): string =>
     .filter((name) => decideReboot(evaluate(state), name).yes)
     .join(' ');
 
-/** Renders the status page, and strips its HTML tags. */
+/** Renders the status page, and strips its script and its HTML tags. */
 export const renderPageText = (state: ClusterState): string =>
   renderPage(state)
+    .replace(/<script>.*<\/script>/s, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ');
 

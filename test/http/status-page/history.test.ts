@@ -58,7 +58,7 @@ describe('the history section', () => {
       },
     ];
     expect(readHistory(events)).toMatch(
-      /03:08 node1 left unexpectedly web down for at most 26 s 03:08:07 Links 0 and 1 to node1 down 03:08:10 node1 left unexpectedly 03:08:31 node3 fenced node1 03:08:33 vip started .* node1 joined/,
+      /03:08 UTC node1 left unexpectedly web down for at most 26 s 03:08:07 UTC Links 0 and 1 to node1 down 03:08:10 UTC node1 left unexpectedly 03:08:31 UTC node3 fenced node1 03:08:33 UTC vip started .* node1 joined/,
     );
   });
 
@@ -68,7 +68,7 @@ describe('the history section', () => {
       (_, i) => at('03:00:00') - i * 60_000,
     ).flatMap((time) => [started(time + 5_000, 'mail', 'node3'), failed(time)]);
     expect(readHistory(repeated)).toMatch(
-      /02:31 mail failed on node3, 30 times until 03:00 mail down for 3 min .* No such file/,
+      /02:31 UTC mail failed on node3, 30 times until 03:00 UTC mail down for 3 min .* No such file/,
     );
   });
 
@@ -79,7 +79,7 @@ describe('the history section', () => {
       { time: at('01:00:00'), kind: 'loss', node: node(2), resources: [], died: true },
     ];
     expect(readHistory(events)).toMatch(
-      /03:08 Corosync was not scheduled for 2.0 s 01:00 node2 crashed or lost power 01:00:00 node2 crashed .* 02:50:05 node2 joined/,
+      /03:08 UTC Corosync was not scheduled for 2.0 s 01:00 UTC node2 crashed or lost power 01:00:00 UTC node2 crashed .* 02:50:05 UTC node2 joined/,
     );
   });
 
@@ -97,9 +97,11 @@ describe('the history section', () => {
       { time: at('03:00:00'), kind: 'quorum', quorate: false, resources: ['vip'] },
       { time: at('03:00:00'), kind: 'membership', joined: [], left: [node(2)] },
     ];
-    expect(readHistory(events)).toMatch(/03:00 Quorum lost web down for at most 40 s/);
+    expect(readHistory(events)).toMatch(
+      /03:00 UTC Quorum lost web down for at most 40 s/,
+    );
     expect(readPage(buildCluster({ absent: [2], events })).history).toMatch(
-      /03:00 Quorum lost node2 is still offline/,
+      /03:00 UTC Quorum lost node2 is still offline/,
     );
   });
 
@@ -148,14 +150,14 @@ describe('the history section', () => {
       };
     };
     expect(readHistory([crash('01:00:44', 3), crash('01:00:00', 1)])).toMatch(
-      /^History 01:00 node1 and node3 crashed/,
+      /^History 01:00 UTC node1 and node3 crashed/,
     );
     expect(readHistory([crash('01:00:44', 10), crash('01:00:00', 2)])).toContain(
       'node2 and node10 crashed',
     );
     // Crashes further apart did not happen together.
     expect(readHistory([crash('01:05:00', 3), crash('01:00:00', 1)])).toMatch(
-      /01:00 node1 and node3 crashed or lost power one after another 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
+      /01:00 UTC node1 and node3 crashed or lost power one after another 01:00:00 UTC node1 crashed .* 01:05:00 UTC node3 crashed/,
     );
   });
 
@@ -208,6 +210,40 @@ describe('a long history', () => {
     const complete = render(events, { incident });
     expect(countEvents(complete)).toBe(40);
     expect(complete).not.toContain('?incident=');
+  });
+
+  const splitRepeatedly = (count: number): ClusterEvent[] =>
+    Array.from({ length: count }, (_, i): ClusterEvent[] => {
+      const lostAt = time - 60_000 * (i + 1);
+      const node = { id: 2, name: 'node2' };
+      return [
+        {
+          time: lostAt + 31_000,
+          kind: 'links',
+          node,
+          others: [],
+          numbers: [0],
+          connected: true,
+        },
+        { time: lostAt + 30_001, kind: 'quorum', quorate: true },
+        { time: lostAt + 30_000, kind: 'membership', joined: [node], left: [] },
+        ...[3, 2, 1].map((k) => pause(60 * (i + 1) - k, 3 * i + k)),
+        { time: lostAt + 1, kind: 'quorum', quorate: false },
+        { time: lostAt, kind: 'loss', node, resources: [] },
+      ];
+    }).flat();
+
+  test('a shortened incident shows how it ended', () => {
+    const { history } = readPage(buildCluster({ events: splitRepeatedly(5) }));
+    expect(history).toMatch(
+      /02:59:30 UTC node2 joined 02:59:30 UTC Quorum gained 02:59:31 UTC Link 0 to node2 up Show the complete incident/,
+    );
+  });
+
+  test('every time names its zone', () => {
+    const { history } = readPage(buildCluster({ events: splitRepeatedly(5) }));
+    expect(history).toContain('5 times until');
+    expect(history).not.toMatch(/\d\d:\d\d(?!(:\d\d)? UTC)/);
   });
 
   test('links to the older incidents', () => {

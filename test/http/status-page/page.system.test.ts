@@ -40,7 +40,6 @@ afterAll(async () => {
   await browser?.close();
 });
 
-const text = () => page.$eval('#summary', (element) => element.textContent);
 const readTitle = (visitor: Page) =>
   visitor.$eval('h1', ({ textContent }) => textContent);
 const countElements = (visitor: Page, selector: string) =>
@@ -148,6 +147,22 @@ test('on a phone, the columns of the services are labeled and fit the screen', a
   expect(await visitor.$eval('html', ({ scrollWidth }) => scrollWidth)).toBe(360);
 });
 
+test('on the smallest phone, no word in the table of services is broken', async () => {
+  const pacemaker = buildPacemaker([buildResource('db', ['node2*', 'node3'])]);
+  const visitor = await show(buildCluster({ pacemaker, absent: [3] }), 320);
+  const brokenWords = await visitor.evaluate(`
+    [...document.querySelectorAll('td')].flatMap((cell) => [...cell.childNodes])
+      .filter((node) => node instanceof Text)
+      .flatMap((node) => [...node.data.matchAll(/[\\w()]+/g)].filter((match) => {
+        const range = new Range();
+        range.setStart(node, match.index);
+        range.setEnd(node, match.index + match[0].length);
+        return range.getClientRects().length > 1;
+      })).flat()`);
+  expect(brokenWords).toEqual([]);
+  expect(await visitor.$eval('html', ({ scrollWidth }) => scrollWidth)).toBe(320);
+});
+
 test('an incident can be expanded completely, and stays so when the page refreshes', async () => {
   const { time } = buildCluster();
   const events = Array.from(
@@ -193,5 +208,7 @@ test('the page works without JavaScript', async () => {
 test('the page reports when the exporter stops responding', async () => {
   await page.bringToFront(); // a hidden page does not fetch
   exporter.kill();
-  await expect.poll(text).toContain('The exporter is not responding');
+  await expect
+    .poll(() => page.$eval('#out-of-date', ({ textContent }) => textContent))
+    .toContain('The exporter is not responding');
 });

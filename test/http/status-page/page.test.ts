@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
+import { UNKNOWN_COMPONENT } from '../../../exporter/model/component.ts';
 import {
   formatProblemImpact,
   formatProblemSummary,
@@ -513,7 +514,7 @@ describe('links', () => {
       /Link 0 down at node3 /,
     ],
     [{ absent: [3] }, /Link 0 down to node3; otherwise up /],
-    [{ absent: [2, 3] }, /Link 1 down to node2 and node3$/],
+    [{ absent: [2, 3] }, /Link 1 down to node2 and node3 Reboot lock/],
   ] as const)('the state of each link is stated for %j', (options, expected) => {
     expect(readPage(buildCluster(options)).details).toMatch(expected);
   });
@@ -564,4 +565,62 @@ test('HTML in the names of the cluster, nodes and resources is escaped', () => {
     expect(page).toContain('&#60;img');
     expect(page).not.toContain('<img');
   }
+});
+
+describe('what the exporter cannot see', () => {
+  test.each(['outdated', 'silent', 'unwatched'] as const)(
+    'the services are unknown if the status of their manager is %s',
+    (reason) => {
+      expect(readPage(buildCluster({ pacemaker: reason })).services).toMatch(
+        /^Services Unknown: Pacemaker/,
+      );
+      const { services, details } = readPage(buildCluster({ proxmox: reason }));
+      expect(services).toMatch(/^Services Unknown: Proxmox VE/);
+      expect(details).toContain('Watchdog unknown');
+    },
+  );
+
+  test('the nodes, links and services are unknown if Corosync has never responded', () => {
+    const { details, services } = readPage({
+      ...buildCluster(),
+      up: false,
+      configuration: undefined,
+      votes: undefined,
+      pacemaker: UNKNOWN_COMPONENT,
+    });
+    expect(details).toMatch(
+      /^Votes unknown Nodes unknown Links unknown Reboot lock unknown/,
+    );
+    expect(services).toMatch(/^Services Unknown/);
+  });
+
+  test('a cluster without a resource manager has no unknown services', () => {
+    expect(readPage(buildCluster()).services).toBe('');
+  });
+});
+
+test('the reboot lock is shown with a command that does not take it', () => {
+  const { details } = readPage(
+    buildCluster({
+      rebootLockHolder: { id: 2, name: 'node2' },
+      rebootLockExpiresAt: Date.UTC(2026, 11, 18, 3, 20),
+    }),
+  );
+  expect(details).toMatch(
+    /Reboot lock held by node2 until 03:20:00 UTC .* corosync-exporter may-reboot --dry-run$/,
+  );
+});
+
+test('the cause does not repeat a headline that says how a node left', () => {
+  const time = buildCluster().time - 60_000;
+  const node = { id: 3, name: 'node3' };
+  const { title, summary } = readPage(
+    buildCluster({
+      absent: [3],
+      events: [{ time, kind: 'loss', node, resources: [] }],
+    }),
+  );
+  expect(title).toBe('node3 left unexpectedly');
+  expect(summary.split(title)).toHaveLength(2);
+  expect(summary).toMatch(/Out of the cluster since \d\d:\d\d UTC/);
 });

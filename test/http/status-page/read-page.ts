@@ -19,6 +19,7 @@ export interface PageText {
 
 const toText = (markup = ''): string =>
   markup
+    .replace(/<button.*?<\/button>/g, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code))
     .replace(/\s+/g, ' ')

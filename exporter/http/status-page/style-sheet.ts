@@ -7,8 +7,10 @@ export const STYLE_SHEET = `
     --good: #4cc38a; --bad: #ff7a66; --warning: #e3b341; --good-background: #16291f; --bad-background: #331a17; --warning-background: #2e2614 }
 }
 * { box-sizing: border-box; margin: 0 }
-body { background: var(--page); color: var(--text); font: .9375rem/1.5 system-ui, sans-serif; overflow-wrap: break-word; padding: 24px 16px }
-main { max-width: 780px; margin: auto }
+body { background: var(--page); color: var(--text); font: .9375rem/1.5 system-ui, sans-serif; overflow-anchor: none; overflow-wrap: break-word }
+main { max-width: 812px; margin: auto; padding: 24px 16px }
+#out-of-date { background: var(--bad); color: var(--page); font-variant-numeric: tabular-nums; padding: 10px 16px; position: sticky; text-align: center; top: 0; z-index: 1 }
+#out-of-date:not([hidden]) + main { filter: grayscale(1); opacity: .7 }
 header { color: var(--muted) }
 header b { color: var(--text); font-size: 1.2em; margin-right: 8px }
 header em { color: var(--warning); font-style: normal; margin-left: 8px }
@@ -29,7 +31,11 @@ h2 { color: var(--muted); font-size: 1em; font-weight: 600 }
 .alert { font-size: .87em }
 .consequences { border-left: 2px solid var(--muted); margin-top: 10px; padding-left: 12px }
 .check-id { color: var(--text); font: .87em ui-monospace, monospace; overflow-wrap: anywhere }
-code { background: var(--card); border-radius: 6px; display: inline-block; font: .87em ui-monospace, monospace; padding: 2px 6px; user-select: all }
+.command { align-items: start; display: inline-flex; gap: 6px; max-width: 100% }
+code { background: var(--card); border-radius: 6px; font: .87em ui-monospace, monospace; min-width: 0; padding: 4px 6px; -webkit-user-select: all; user-select: all; white-space: pre-wrap }
+section code { background: var(--page); color: var(--text) }
+button { background: var(--card); border: 1px solid var(--muted); border-radius: 6px; color: var(--text); cursor: pointer; flex: none; font: .8125rem system-ui, sans-serif; min-height: 24px; padding: 0; -webkit-user-select: none; user-select: none; width: 4.6em }
+@media (scripting: none) { button { display: none } }
 small { color: var(--muted); display: block; font-size: .87em }
 svg { display: block; height: auto; margin: 6px 0; width: 100% }
 line { opacity: .35; stroke: var(--good); stroke-width: 2 }
@@ -62,10 +68,11 @@ text { fill: var(--text); font-size: 14px; paint-order: stroke; stroke: var(--pa
 .nodes svg { flex: none; height: 26px; margin: -3px 0 0; width: 26px }
 .nodes b { font-weight: 400 }
 section { background: var(--card); border: 1px solid var(--border); border-radius: 12px; margin-top: 12px; padding: 12px 20px }
-dl { display: grid; gap: 6px 16px; grid-template-columns: fit-content(40%) 1fr }
+dl { display: grid; gap: 6px 16px; grid-template-columns: fit-content(40%) minmax(0, 1fr) }
+dd.wide { grid-column: 1 / -1 }
 dt { color: var(--muted); font-weight: 600 }
 ol, ul { list-style: none; padding: 0 }
-section li { border-top: 1px solid var(--border); display: grid; gap: 0 16px; grid-template-columns: minmax(0, 6.5em) minmax(55%, 1fr); padding: 5px 0 }
+section li { border-top: 1px solid var(--border); display: grid; gap: 0 16px; grid-template-columns: minmax(0, 7em) minmax(55%, 1fr); padding: 5px 0 }
 section li:first-child { border: 0 }
 table { border-collapse: collapse; table-layout: fixed; width: 100% }
 th, td { border-top: 1px solid var(--border); padding: 5px 12px 5px 0; text-align: left; vertical-align: top }
@@ -75,7 +82,7 @@ td.good { color: var(--good) }
 td.warning { color: var(--warning) }
 td.bad, td.warning { font-weight: 600 }
 .reason td { border: 0; color: var(--muted); font-size: .87em; padding-top: 0 }
-.reason code { background: var(--page); color: var(--text); font-size: 1em }
+.reason code { font-size: 1em }
 #history summary, #history p { border-top: 1px solid var(--border); color: var(--text); padding: 5px 0 }
 #history .bad, #history .warning { font-weight: 600 }
 #history a { color: var(--text) }
@@ -91,33 +98,11 @@ footer { margin: 16px 2px }
   section { padding: 12px }
   th, td { font-size: .87em; padding-right: 6px }
 }
+@media (max-width: 480px) {
+  tr { border-top: 1px solid var(--border); display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); padding: 4px 0 }
+  th, td { border: 0; padding-block: 1px }
+  thead tr, tr.reason { border: 0 }
+  tr.reason { grid-template-columns: minmax(0, 1fr); padding-top: 0 }
+}
 footer a { color: var(--muted); margin-right: 12px }
-`;
-
-/** The script of the status page. It reloads the content every two seconds, in place. */
-export const REFRESH_SCRIPT = `
-setInterval(async () => {
-  if (document.hidden) return;
-  const sections = document.querySelector('main').children;
-  try {
-    const response = await fetch(location.href, { signal: AbortSignal.timeout(5000) });
-    if (!response.ok) throw new Error(response.statusText);
-    const next = new DOMParser().parseFromString(await response.text(), 'text/html');
-    document.title = next.title;
-    for (const part of next.querySelectorAll('details')) part.open = document.getElementById(part.id)?.open ?? part.open;
-    [...next.querySelector('main').children].forEach((part, i) => {
-      if (part.outerHTML === sections[i].outerHTML) return;
-      const focused = sections[i].querySelector(':focus');
-      const getKey = (element) => element.href ?? element.parentElement.id;
-      const key = focused && getKey(focused);
-      sections[i].replaceWith(part);
-      if (key) [...part.querySelectorAll('a, summary')].find((each) => getKey(each) === key)?.focus({ preventScroll: true });
-    });
-  } catch {
-    document.title = 'The exporter is not responding';
-    const text = '<h1>' + document.title + '</h1><p>The information below is out of date.</p>';
-    if (sections[1].innerHTML !== text) sections[1].innerHTML = text;
-    sections[1].className = 'bad';
-  }
-}, 2000);
 `;
