@@ -23,6 +23,15 @@ const LAUNCHER = `#!/bin/sh
 # Generated from the directory helpers/ of corosync-exporter, whose README.md describes this program.
 `;
 
+/** Runs the modules of a helper that has several. */
+const MODULE_RUNNER = `def run_module(line, source):
+    """Runs the source that begins in this line of the file.
+
+    Python keeps much of the memory in which it has compiled a program, so each module is compiled on its own.
+    """
+    exec(compile('\\n' * (line - 1) + source, __file__, 'exec'), globals())
+`;
+
 /** Matches `from .module import a, b`, with or without parentheses. */
 const RELATIVE_IMPORT = /^from \.(\w+) import (\([^)]*\)|.*)\n/gm;
 /** Matches the name of a top-level function, class or variable. */
@@ -61,13 +70,24 @@ function assertUniqueNames(modules) {
   }
 }
 
+/** Returns the text of the executable file. A traceback names the lines of that file. */
+function joinModules(modules) {
+  let text = modules.size > 1 ? `${LAUNCHER}\n\n${MODULE_RUNNER}` : LAUNCHER;
+  for (const [path, source] of modules) {
+    text += `\n\n# ==> ${path}\n`;
+    if (modules.size === 1) return text + source;
+    if (source.includes("'''")) throw new Error(`${path}: use """ instead of '''`);
+    text += `run_module(${text.split('\n').length}, r'''\n${source}''')\n`;
+  }
+  return text;
+}
+
 const outputDirectory = process.argv[2] ?? 'dist/helpers';
 mkdirSync(outputDirectory, { recursive: true });
 for (const [name, entryPoint] of Object.entries(ENTRY_POINTS)) {
   const modules = collectModules(entryPoint);
   assertUniqueNames(modules);
-  const sections = [...modules].map(([path, source]) => `# ==> ${path}\n${source}`);
   const file = join(outputDirectory, name);
-  writeFileSync(file, [LAUNCHER, ...sections].join('\n\n'));
+  writeFileSync(file, joinModules(modules));
   chmodSync(file, 0o755);
 }

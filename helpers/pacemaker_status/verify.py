@@ -7,7 +7,6 @@ import os
 import re
 import subprocess
 from contextlib import suppress
-from hashlib import sha256
 from time import time
 from typing import List, Optional
 from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
@@ -147,6 +146,9 @@ def find_configuration_errors(root: Element) -> Optional[List[str]]:
 
 def publish_verification_if_changed(cib: bytes) -> None:
     """Writes verification.xml, unless this configuration has been verified already. The file is empty after a failure."""
+    # Only a prediction loads OpenSSL, so that the long-running process stays small.
+    from hashlib import sha256
+
     root = build_cib_for_verification(cib)
     digest = sha256(tostring(copy_without_history(root))).hexdigest()
     with suppress(FileNotFoundError):
