@@ -46,6 +46,8 @@ interface WholeCluster {
 interface NodeEvents {
   readonly departures: readonly NodeDepartureEvent[];
   readonly others: readonly ClusterEvent[];
+  /** The fencings among `others`, by the departure that they belong to. */
+  readonly fencings: ReadonlyMap<NodeDepartureEvent | undefined, readonly Fencing[]>;
 }
 
 /**
@@ -75,7 +77,8 @@ export function addEvidenceToDepartures(
       const known = nodes.find((node) => node.id === id)?.names ?? [];
       const names = new Set(known.includes(name) || name === `${id}` ? known : [name]);
       const others = candidates.filter((event) => isEvidenceAbout(id, names, event));
-      return [key, { departures: own, others }];
+      const fencings = groupFencingsByDeparture(own, others, { departures, nodes });
+      return [key, { departures: own, others, fencings }];
     }),
   );
   const addTo = (
@@ -210,29 +213,40 @@ function collectEvidence(
 }
 
 /**
- * Returns the first fencing that belongs to a departure. A fencing belongs to the absence in
- * which it finished. If the node was a member then, it belongs to the one that followed.
+ * Groups the fencings of a node by its departures. A fencing belongs to the absence in which
+ * it finished. If the node was a member then, it belongs to the one that followed.
  */
-function findFencing(
-  departure: NodeDepartureEvent,
-  { departures, others }: NodeEvents,
+function groupFencingsByDeparture(
+  departures: readonly NodeDepartureEvent[],
+  others: readonly ClusterEvent[],
   cluster: WholeCluster,
-): Fencing | undefined {
+): NodeEvents['fencings'] {
   const fencings = others.flatMap((event) => (event.kind === 'fenced' ? [event] : []));
   const isAwaitedBy = (fencing: Fencing, loss: NodeDepartureEvent): boolean =>
     fencing.time - loss.time < FENCING_WINDOW_MS ||
     (!hasExecutorRestarted(fencing, loss, cluster) &&
       !fencings.some(({ time }) => loss.time < time && time < fencing.time));
+  return groupBy(fencings, (fencing) => {
+    const open = departures.filter((each) => isOpenAt(each, fencing.time));
+    // A node that is cut off can still stop Corosync. The others fence it for the loss that they saw.
+    return (
+      open.find((each) => each.kind === 'loss' && isAwaitedBy(fencing, each)) ??
+      open[0] ??
+      departures.filter((each) => each.time > fencing.time).at(-1)
+    );
+  });
+}
+
+/** Returns the first fencing that belongs to a departure, and is close enough to explain it. */
+function findFencing(
+  departure: NodeDepartureEvent,
+  { fencings }: NodeEvents,
+  cluster: WholeCluster,
+): Fencing | undefined {
   return fencings
-    .filter((fencing) => {
+    .get(departure)
+    ?.filter((fencing) => {
       const { time } = fencing;
-      const open = departures.filter((each) => isOpenAt(each, time));
-      // A node that is cut off can still stop Corosync. The others fence it for the loss that they saw.
-      const owner =
-        open.find((each) => each.kind === 'loss' && isAwaitedBy(fencing, each)) ??
-        open[0] ??
-        departures.filter((each) => each.time > time).at(-1);
-      if (owner !== departure) return false;
       if (Math.abs(time - departure.time) < FENCING_WINDOW_MS) return true;
       // After a clean exit of Corosync, only services that were left behind explain a slow fencing.
       const needsFencing =
