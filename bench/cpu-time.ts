@@ -25,7 +25,8 @@ export function readTotalCpuMs(pids: readonly number[]): number {
   return totalMs;
 }
 
-function readExitedChildrenCpuMs(pid: number): number {
+/** Returns the CPU time of the children that a process has waited for. */
+export function readExitedChildrenCpuMs(pid: number): number {
   const stat = readProcFile(`/proc/${pid}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [cutime, cstime] = [Number(fields[13]), Number(fields[14])];

@@ -6,7 +6,8 @@ import { pathToFileURL } from 'node:url';
 
 const PEER_GROUP = 'corosync-exporter';
 const [main, optionsJson] = process.argv.slice(2);
-const { directory, nodeCount, localId, args } = JSON.parse(optionsJson);
+const { directory, nodeCount, localId, earlierRingCount, args } =
+  JSON.parse(optionsJson);
 const runDirectory = join(directory, 'run');
 const procDrbd = join(directory, 'proc-drbd');
 const nodeIds = Array.from({ length: nodeCount }, (_, i) => i + 1);
@@ -63,6 +64,7 @@ function configureCluster() {
     if (id !== localId)
       for (const link of [0, 1]) demo.setSimulatedLinkState(corosync, id, link, true);
   }
+  for (let i = 0; i < earlierRingCount; i++) corosync.announceMembers([]);
   corosync.join(nodeIds);
 }
 

@@ -14,11 +14,10 @@ import {
   readProcFile,
 } from '../../test/lab/processes.ts';
 import { findFreePort } from '../../test/support/free-port.ts';
-import { readProcessCpuMs } from '../cpu-time.ts';
-import { replaceFile } from './fixtures.ts';
+import { readExitedChildrenCpuMs, readProcessCpuMs } from '../cpu-time.ts';
+import { readMemoryMb, replaceFile } from './fixtures.ts';
 
 const DAEMON = fileURLToPath(new URL('daemon.mjs', import.meta.url));
-const CPU_LIMIT_SECONDS = 120;
 /** An exporter that has used no CPU time for this long has finished its background work. */
 const IDLE_INTERVAL_MS = 600;
 
@@ -35,6 +34,10 @@ export interface SimulatedNodeOptions {
   readonly localId?: number;
   /** The content of exporter.yml. */
   readonly settings?: string;
+  /** The number of rings that Corosync has formed before, as a stored history may need. */
+  readonly earlierRingCount?: number;
+  /** The CPU time after which the exporter is killed. The default is 120. */
+  readonly cpuLimitSeconds?: number;
 }
 
 /** A change of the simulated cluster. */
@@ -67,7 +70,7 @@ export class SimulatedExporterProcess {
   readonly child: ChildProcess;
   /** Everything that the exporter has logged. */
   log = '';
-  readonly #port: number;
+  readonly port: number;
   readonly #environment: NodeJS.ProcessEnv;
   /** Rejects with the cause when the process has ended. */
   readonly #exited: Promise<never>;
@@ -81,6 +84,7 @@ export class SimulatedExporterProcess {
 
   private constructor(options: SimulatedNodeOptions, port: number) {
     const { directory, nodeCount, localId = 1, settings = '' } = options;
+    const { earlierRingCount = 0, cpuLimitSeconds = 120 } = options;
     const settingsFile = join(directory, 'exporter.yml');
     replaceFile(settingsFile, settings);
     const args = [`--web.listen-address=127.0.0.1:${port}`];
@@ -89,17 +93,25 @@ export class SimulatedExporterProcess {
     const flags: string[] = shebang.match(/--\S+/g) ?? [];
     const { PROFILE } = process.env;
     if (PROFILE) flags.push('--cpu-prof', `--cpu-prof-dir=${PROFILE}`);
-    this.#port = port;
+    this.port = port;
     this.#environment = {
       ...process.env,
+      // With this variable, Node.js parses all root certificates at each start.
+      NODE_EXTRA_CA_CERTS: undefined,
       UV_THREADPOOL_SIZE: '8',
       STATE_DIRECTORY: join(directory, 'state'),
     };
-    const daemonOptions = JSON.stringify({ directory, nodeCount, localId, args });
+    const daemonOptions = JSON.stringify({
+      directory,
+      nodeCount,
+      localId,
+      earlierRingCount,
+      args,
+    });
     const command = [process.execPath, ...flags, DAEMON, EXPORTER_PATH, daemonOptions];
     this.child = spawn(
       'prlimit',
-      [`--cpu=${CPU_LIMIT_SECONDS}`, '--core=0', ...command],
+      [`--cpu=${cpuLimitSeconds}`, '--core=0', ...command],
       {
         env: this.#environment,
         stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -116,8 +128,12 @@ export class SimulatedExporterProcess {
 
   /** The highest resident memory of the process so far, in MB. */
   get peakMemoryMb(): number {
-    const status = readProcFile(`/proc/${this.child.pid}/status`);
-    return Math.round((Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) * 1024) / 1e6);
+    return readMemoryMb(this.child.pid, 'VmHWM');
+  }
+
+  /** The CPU time that the process has used since its start. */
+  get totalCpuMs(): number {
+    return Math.round(readProcessCpuMs(this.child.pid as number));
   }
 
   /** Changes the cluster, and resolves when that is done. */
@@ -128,7 +144,7 @@ export class SimulatedExporterProcess {
 
   /** Requests a path on a new connection. */
   async fetch(path: string): Promise<HttpResponse> {
-    const request = get({ host: '127.0.0.1', port: this.#port, path, agent: false });
+    const request = get({ host: '127.0.0.1', port: this.port, path, agent: false });
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     request.on('error', () => {});
     return { status: response.statusCode, body: await text(response) };
@@ -171,10 +187,19 @@ export class SimulatedExporterProcess {
     });
   }
 
-  /** Runs a command, such as `check --now`, against this daemon. */
-  runCommand(...args: string[]): Promise<WithCost<CommandResult>> {
+  /** Runs a command, such as `check --now`, against this daemon. No other child may end meanwhile. */
+  runCommand(
+    ...args: string[]
+  ): Promise<WithCost<CommandResult & { readonly commandCpuMs: number }>> {
     const options = { ...PIPED_SPAWN_OPTIONS, env: this.#environment };
-    return this.measure(() => collectOutput(spawn(EXPORTER_PATH, args, options)));
+    return this.measure(async () => {
+      const beforeMs = readExitedChildrenCpuMs(process.pid);
+      const result = await collectOutput(spawn(EXPORTER_PATH, args, options));
+      return {
+        ...result,
+        commandCpuMs: readExitedChildrenCpuMs(process.pid) - beforeMs,
+      };
+    });
   }
 
   /** Ends the process, and waits for that. */
@@ -190,8 +215,7 @@ export class SimulatedExporterProcess {
 
   #describeExit(code: number | null, signal: string | null): string {
     if (/heap out of memory|heap limit/.test(this.log)) return 'out of memory';
-    if (signal === 'SIGKILL' || signal === 'SIGXCPU')
-      return `more than ${CPU_LIMIT_SECONDS} s of CPU time`;
+    if (signal === 'SIGKILL' || signal === 'SIGXCPU') return 'too much CPU time';
     return `exit with ${code ?? signal}: ${this.log.trim().split('\n').at(-1)}`;
   }
 }

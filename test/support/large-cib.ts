@@ -13,6 +13,8 @@ export interface LargeCibOptions {
   /** The XML of further constraints. */
   readonly constraints?: string;
   readonly standbyNode?: string;
+  /** The resources have the operations that `pcs resource create` adds, besides the monitor. */
+  readonly hasPcsOperations?: boolean;
 }
 
 type ResourceState = 'started' | 'stopped' | 'failed';
@@ -20,6 +22,14 @@ type ResourceState = 'started' | 'stopped' | 'failed';
 const CLUSTER_NODES = ['node1', 'node2', 'node3'];
 const DUMMY_AGENT = 'class="ocf" provider="pacemaker" type="Dummy"';
 const REMOTE_AGENT = 'class="ocf" provider="pacemaker" type="remote"';
+const PCS_OPERATIONS = [
+  'migrate_from',
+  'migrate_to',
+  'reload',
+  'reload-agent',
+  'start',
+  'stop',
+];
 const MONITOR_INTERVAL_MS = 10_000;
 /** Pacemaker's digests of operations without parameters. Other values cause a restart. */
 const START_DIGEST = 'f2317cad3d54cec5d7d7aa7d0bf35cf8';
@@ -66,7 +76,7 @@ export function buildLargeCib(options: LargeCibOptions): string {
 <configuration><crm_config><cluster_property_set id="options"><nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
 <nodes>${CLUSTER_NODES.map((node, i) => `<node id="${i + 1}" uname="${node}"/>`).join('')}</nodes>
 <resources>${remotes.map((id) => renderPrimitive(id, REMOTE_AGENT)).join('\n')}
-${services.map((id) => renderPrimitive(id, DUMMY_AGENT)).join('\n')}</resources>
+${services.map((id) => renderPrimitive(id, DUMMY_AGENT, options.hasPcsOperations ? PCS_OPERATIONS : [])).join('\n')}</resources>
 <constraints>${locations}${options.constraints ?? ''}</constraints>
 <rsc_defaults><meta_attributes id="defaults"><nvpair id="stickiness" name="resource-stickiness" value="100"/></meta_attributes></rsc_defaults>
 </configuration><status>
@@ -75,8 +85,12 @@ ${remotes.map((node) => `<node_state id="${node}" uname="${node}" remote_node="t
 </status></cib>`);
 }
 
-const renderPrimitive = (id: string, agent: string): string =>
-  `<primitive id="${id}" ${agent}><operations><op id="${id}-monitor" name="monitor" interval="10s"/></operations></primitive>`;
+const renderPrimitive = (
+  id: string,
+  agent: string,
+  operations: readonly string[] = [],
+): string =>
+  `<primitive id="${id}" ${agent}><operations><op id="${id}-monitor" name="monitor" interval="10s"/>${operations.map((name) => `<op id="${id}-${name}-interval-0s" name="${name}" interval="0s" timeout="20s"/>`).join('')}</operations></primitive>`;
 
 function renderHistory(id: string, state: ResourceState, agent = DUMMY_AGENT): string {
   const tenMinutesAgo = Math.floor(Date.now() / 1000) - 600;

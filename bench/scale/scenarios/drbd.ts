@@ -49,7 +49,7 @@ export const drbdScenarios: readonly ScaleScenario[] = [5_000, 10_000].map((coun
 }));
 
 /** Returns a function that makes drbd-status publish all volumes in a recorded situation. */
-function simulateDrbd(
+export function simulateDrbd(
   run: ScaleScenarioRun,
   directory: string,
   volumeCount: number,

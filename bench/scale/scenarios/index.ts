@@ -1,7 +1,11 @@
 import type { ScaleScenario } from '../scenario.ts';
+import { commandsScenario } from './commands.ts';
 import { drbdScenarios } from './drbd.ts';
 import { failedResourcesScenario } from './failed-resources.ts';
+import { fencingsScenario } from './fencings.ts';
 import { historyScenarios } from './history.ts';
+import { limitScenarios } from './limits.ts';
+import { memoryScenarios } from './memory.ts';
 import { pacemakerScenarios } from './pacemaker.ts';
 import { proxmoxScenarios } from './proxmox.ts';
 import { responsivenessScenarios } from './responsiveness.ts';
@@ -14,4 +18,8 @@ export const scaleScenarios: readonly ScaleScenario[] = [
   ...historyScenarios,
   ...responsivenessScenarios,
   failedResourcesScenario,
+  fencingsScenario,
+  commandsScenario,
+  ...memoryScenarios,
+  ...limitScenarios,
 ];
