@@ -8,11 +8,14 @@ import {
 import { encodePeerGroupMessage } from '../formats/peer-messages.ts';
 import { SAFE } from '../model/reboot.ts';
 import { SimulatedCorosync } from './simulated-corosync.ts';
-import { createDemoPacemakerReader } from './simulated-pacemaker.ts';
+import { createDemoPacemakerReader, type WebOperation } from './simulated-pacemaker.ts';
+import { SimulatedPeerHistory } from './simulated-peers.ts';
 
 const NODE_IDS = [1, 2, 3, 4, 5];
 const LINK_NUMBERS = [0, 1];
 const LOCAL_NODE_ID = 1;
+/** This node is off whenever it is absent. The others keep running, and reach each other. */
+const CRASHING_NODE_ID = 5;
 /** Long enough to try the commands on a healthy cluster. */
 const HEALTHY_PHASE_MS = 60_000;
 const FAULT_PHASE_MS = 15_000;
@@ -24,6 +27,9 @@ const PEER_REPORT_INTERVAL_MS = 10_000;
 
 /** How long the token is missing when nodes fail: the token timeout plus the consensus timeout. */
 const TOKEN_WAIT_MS = 6_600;
+
+/** knet notices that a link has failed before Corosync changes the membership. */
+const LINK_FAILURE_LEAD_MS = 3_000;
 
 /** The faults that are active during one phase of the demo. */
 interface Phase {
@@ -40,6 +46,8 @@ interface Phase {
   };
   /** The local Corosync does not respond. */
   readonly frozen?: boolean;
+  /** The next phase, if its links have already failed. */
+  readonly next?: Phase;
 }
 
 const HEALTHY: Phase = { durationMs: HEALTHY_PHASE_MS };
@@ -97,10 +105,29 @@ export function startDemoCluster(): DemoCluster {
   const corosync = createDemoCorosync();
   let current = HEALTHY;
   let tokenLostAt = Number.NEGATIVE_INFINITY;
+  let webOperation: WebOperation | undefined;
+  const histories = new Map(
+    NODE_IDS.filter((id) => id !== LOCAL_NODE_ID).map((id) => [
+      id,
+      new SimulatedPeerHistory(id),
+    ]),
+  );
   void runPhases((phase) => {
     current = phase;
-    if (phase.absent) tokenLostAt = performance.now();
+    if (phase.absent && !phase.next) tokenLostAt = performance.now();
     applyPhase(corosync, phase);
+    if (phase.frozen) return;
+    // Pacemaker stops its resources without quorum.
+    const task = hasQuorum(corosync.members) ? 'start' : 'stop';
+    if (task !== (webOperation?.task ?? 'start'))
+      webOperation = { task, timeMs: Date.now() };
+    for (const [id, history] of histories) {
+      recordPhaseOnPeer(id, history, phase, corosync.ringSequence);
+      if (!canReachLocalNode(phase, id)) continue;
+      for (const message of history.takeMessages()) corosync.deliver(id, message);
+    }
+    // An exporter that joins the group later receives only the last message of each peer.
+    sendPeerReports(corosync, phase);
   });
   setInterval(() => {
     for (const id of NODE_IDS)
@@ -118,6 +145,7 @@ export function startDemoCluster(): DemoCluster {
   const pacemaker = createDemoPacemakerReader(
     () => corosync.members,
     () => current.banned === true,
+    () => webOperation,
   );
   return { corosync, pacemaker };
 }
@@ -141,9 +169,12 @@ function approveReboot(corosync: SimulatedCorosync, text: string, group: string)
 
 async function runPhases(enter: (phase: Phase) => void): Promise<never> {
   for (;;) {
-    for (const phase of PHASES) {
+    for (const [index, phase] of PHASES.entries()) {
       enter(phase);
-      await sleep(phase.durationMs ?? FAULT_PHASE_MS);
+      await sleep((phase.durationMs ?? FAULT_PHASE_MS) - LINK_FAILURE_LEAD_MS);
+      const next = PHASES[index + 1];
+      if (next) enter({ ...phase, next });
+      await sleep(LINK_FAILURE_LEAD_MS);
     }
   }
 }
@@ -184,21 +215,62 @@ function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
   corosync.join(members);
 }
 
-/** Returns the numbers of a node's links that are down in a phase, by the ID of the peer. */
-function listDownLinks(
-  { absent = [], broken }: Phase,
+/** Lets a peer record its own view of a phase. `position` is that of the local node's ring. */
+function recordPhaseOnPeer(
   id: number,
-): Record<number, readonly number[]> {
-  const down = Object.fromEntries(absent.map((peer) => [peer, LINK_NUMBERS]));
-  const [one, other] = broken?.between ?? [];
-  const peer = id === one ? other : id === other ? one : undefined;
-  return peer === undefined ? down : { ...down, [peer]: [broken?.number ?? 0] };
+  history: SimulatedPeerHistory,
+  phase: Phase,
+  position: number,
+): void {
+  const members = listPartition(phase, id);
+  if (members.length === 0) return history.crash();
+  history.enterRing({
+    position,
+    members,
+    quorate: hasQuorum(members),
+  });
+  if (listPartition(phase.next ?? phase, id).length > 0)
+    history.recordDownLinks(listDownLinks(phase, id));
+}
+
+/** Lists the members of a node's partition in a phase. Empty if the node is off. */
+function listPartition({ absent = [] }: Phase, id: number): readonly number[] {
+  const isOff = (each: number): boolean =>
+    each === CRASHING_NODE_ID && absent.includes(each);
+  if (isOff(id)) return [];
+  return NODE_IDS.filter(
+    (each) => !isOff(each) && absent.includes(each) === absent.includes(id),
+  );
+}
+
+const hasQuorum = (members: readonly number[]): boolean =>
+  2 * members.length > NODE_IDS.length;
+
+const canReachLocalNode = ({ absent, next }: Phase, id: number): boolean =>
+  !absent?.includes(id) && !next?.absent?.includes(id);
+
+/** Returns the numbers of a node's links that are down in a phase, by the ID of the peer. */
+function listDownLinks(phase: Phase, id: number): Record<number, readonly number[]> {
+  const isDown = (each: Phase, peer: number, number: number): boolean =>
+    !listPartition(each, id).includes(peer) ||
+    (each.broken?.number === number &&
+      [id, peer].every((end) => each.broken?.between.includes(end)));
+  const entries = NODE_IDS.filter((peer) => peer !== id).map(
+    (peer): [number, readonly number[]] => [
+      peer,
+      LINK_NUMBERS.filter(
+        (number) =>
+          isDown(phase, peer, number) || isDown(phase.next ?? phase, peer, number),
+      ),
+    ],
+  );
+  return Object.fromEntries(entries.filter(([, numbers]) => numbers.length > 0));
 }
 
 /** Delivers a report from each simulated peer that the local node can reach. */
 function sendPeerReports(corosync: SimulatedCorosync, phase: Phase): void {
   for (const id of NODE_IDS) {
-    if (id === LOCAL_NODE_ID || phase.absent?.includes(id)) continue;
+    if (id === LOCAL_NODE_ID || !canReachLocalNode(phase, id)) continue;
     const report = {
       quorate: true,
       downLinks: listDownLinks(phase, id),

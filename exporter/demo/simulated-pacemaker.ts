@@ -1,6 +1,12 @@
 import type { PacemakerStatusFileReader } from '../collectors/pacemaker/helper-client.ts';
 import { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
 
+/** The last start or stop of the group web on node1. */
+export interface WebOperation {
+  readonly task: 'start' | 'stop';
+  readonly timeMs: number;
+}
+
 /**
  * Creates the Pacemaker reader of `--demo`. Five hours ago, mail failed to stop on node5, so
  * node2 fenced node5. While `isWebBanned` returns true, the group web is banned from all
@@ -9,13 +15,17 @@ import { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
 export const createDemoPacemakerReader = (
   members: () => readonly number[],
   isWebBanned?: () => boolean,
+  getWebOperation?: () => WebOperation | undefined,
 ): PacemakerStatusReader =>
-  new PacemakerStatusReader(simulatePacemakerStatusFiles(members, isWebBanned));
+  new PacemakerStatusReader(
+    simulatePacemakerStatusFiles(members, isWebBanned, getWebOperation),
+  );
 
 /** Simulates the files of the pacemaker-status helper for the current Corosync members. */
 export function simulatePacemakerStatusFiles(
   members: () => readonly number[],
   isWebBanned: () => boolean = () => true,
+  getWebOperation: () => WebOperation | undefined = () => undefined,
 ): PacemakerStatusFileReader {
   const failureTimeMs = new Date(Date.now() - 5 * 3_600_000).setUTCMinutes(12, 7);
   return (name) => {
@@ -24,7 +34,7 @@ export function simulatePacemakerStatusFiles(
     const texts = {
       status: `<pacemaker-result>
 <summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
-<nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs)}<bans>${isBanned ? BANS_XML : ''}</bans>
+<nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs, getWebOperation())}<bans>${isBanned ? BANS_XML : ''}</bans>
 </pacemaker-result>`,
       configuration: '',
       savedCib: '',
@@ -65,11 +75,24 @@ ${resource('db', 'ocf:heartbeat:pgsqlms', 2, 'Promoted')}${resource('db', 'ocf:h
 ${resource('fence', 'stonith:fence_ipmilan', 4)}`;
 }
 
-function renderHistory(failureTimeMs: number): string {
+function renderWebHistory({ task, timeMs }: WebOperation): string {
+  const result = `rc="0" last-rc-change="${new Date(timeMs).toISOString()}" exec-time="100ms"`;
+  const monitor =
+    task === 'start'
+      ? `<operation_history task="monitor" ${result} interval="10000ms"/>`
+      : '';
+  const histories = ['vip', 'nginx'].map(
+    (id) =>
+      `<resource_history id="${id}"><operation_history task="${task}" ${result}/>${monitor}</resource_history>`,
+  );
+  return `<node name="node1">${histories.join('')}</node>`;
+}
+
+function renderHistory(failureTimeMs: number, web: WebOperation | undefined): string {
   const at = (seconds: number) =>
     new Date(failureTimeMs + 1000 * seconds).toISOString();
   return `
-<node_history><node name="node4"><resource_history id="mail">
+<node_history>${web ? renderWebHistory(web) : ''}<node name="node4"><resource_history id="mail">
   <operation_history task="start" rc="0" last-rc-change="${at(27)}" exec-time="900ms"/>
   <operation_history task="monitor" rc="0" last-rc-change="${at(28)}" interval="10000ms"/></resource_history></node></node_history>
 <failures><failure op_key="mail_stop_0" task="stop" node="node5" status="complete" exitstatus="error"
