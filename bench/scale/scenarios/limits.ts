@@ -97,13 +97,13 @@ const createPacemakerScenario = (
   },
 });
 
-const drbdScenario: ScaleScenario = {
-  id: 'limit-drbd',
-  title: 'At the limit: 10,000 DRBD resources with three replicas',
+const createDrbdScenario = (id: string, resourceCount: number): ScaleScenario => ({
+  id,
+  title: `At the limit: ${resourceCount.toLocaleString('en')} DRBD resources with three replicas`,
   method: `All of them lose a replica, lose quorum and recover, in turn. ${METHOD}`,
   async measure(run) {
     const directory = run.createNodeDirectory();
-    const publish = simulateDrbd(run, directory, 10_000);
+    const publish = simulateDrbd(run, directory, resourceCount);
     await publish('connected');
     await measureSurvival(run, {
       directory,
@@ -115,7 +115,7 @@ const drbdScenario: ScaleScenario = {
       },
     });
   },
-};
+});
 
 const GUEST_COUNT = 14_000;
 
@@ -169,8 +169,10 @@ const filesScenario: ScaleScenario = {
 /** The scenarios that fail if an input within its limit ends the exporter. */
 export const limitScenarios: readonly ScaleScenario[] = [
   createPacemakerScenario('limit-pacemaker-healthy', 5_900),
-  createPacemakerScenario('limit-pacemaker-failed', 1_500, 'failed'),
-  drbdScenario,
+  createPacemakerScenario('limit-pacemaker-failed', 1_900, 'failed'),
+  createDrbdScenario('limit-drbd', 10_000),
+  // Each has up to two alerts, and all of them are kept.
+  createDrbdScenario('limit-alerts', 2_990),
   proxmoxScenario,
   filesScenario,
 ];
