@@ -13,7 +13,7 @@ import type { Node } from '../../model/node.ts';
 import { countNodesAt, listDeparturesOfNode } from '../../model/node-departures.ts';
 import type { HaService } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
-import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
+import { memoizeByIdentityAndDeepEquality, memoizeLast } from '../../util/memoize.ts';
 import { formatListWithIsOrAre } from '../../util/text.ts';
 import {
   describeServiceDowntimes,
@@ -212,7 +212,10 @@ function group(
   );
   const links = (inputs.nodes ?? []).flatMap((node) => node.links ?? []);
   const context: SummaryContext = {
-    countNodes: (time) => inputs.nodes && countNodesAt(time, nodeEvents, inputs.nodes),
+    // Each count reads the whole history, and an incident asks repeatedly about the same moment.
+    countNodes: memoizeLast(
+      (time: number) => inputs.nodes && countNodesAt(time, nodeEvents, inputs.nodes),
+    ),
     downtimeCalculator,
     lacksQuorum: inputs.lacksQuorum,
     now,
