@@ -99,6 +99,7 @@ footer { margin: 16px 2px }
   th, td { font-size: .87em; padding-right: 6px }
 }
 @media (max-width: 480px) {
+  section li { gap: 0 8px; grid-template-columns: 4.8em minmax(0, 1fr) }
   tr { border-top: 1px solid var(--border); display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); padding: 4px 0 }
   th, td { border: 0; padding-block: 1px }
   thead tr, tr.reason { border: 0 }

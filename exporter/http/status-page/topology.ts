@@ -65,7 +65,7 @@ export function renderTopology({
   const maxY = Math.max(...[...positions.values()].map(([, y]) => y));
   const labelHeight = nodes.some(describeNode) ? 56 : 30;
   // Faulty links are drawn last, so that healthy ones do not cover them.
-  const lines = nodePairs
+  const lines = (nodePairs.length > 0 ? nodePairs : listUnknownPairs(nodes))
     .map((pair) => describeLine(pair, linkFaults))
     .sort((a, b) => Number(a.symbol !== 'up') - Number(b.symbol !== 'up'));
   const labeled = lines.filter(({ label }) => label);
@@ -78,6 +78,22 @@ ${renderTopologyLegend(
   lines.map(({ symbol }) => symbol),
 )}`;
 }
+
+/** Without members, there are no links to report, but the diagram must not look as if none existed. */
+const listUnknownPairs = (
+  nodes: readonly NodeOverview[],
+): readonly NodePairLinkStatus[] =>
+  nodes.flatMap((from, i) =>
+    nodes
+      .slice(i + 1)
+      .map((to) => ({
+        from,
+        to,
+        linkCount: 0,
+        downLinks: undefined,
+        isInLocalPartition: false,
+      })),
+  );
 
 /** Returns each node's position by its ID. Two nodes are side by side, and more start at the top. */
 function placeOnEllipse(nodes: readonly NodeOverview[]): ReadonlyMap<number, SvgPoint> {

@@ -594,6 +594,11 @@ describe('what the exporter cannot see', () => {
     expect(services).toMatch(/^Services Unknown/);
   });
 
+  test('the links are drawn as unknown while Corosync reports no members', () => {
+    const { legend } = readPage({ ...buildCluster(), up: false, members: undefined });
+    expect(legend).toContain('links unknown');
+  });
+
   test('a cluster without a resource manager has no unknown services', () => {
     expect(readPage(buildCluster()).services).toBe('');
   });
