@@ -1,15 +1,10 @@
 import { constants, gzipSync } from 'node:zlib';
 import type { Response } from 'express';
 import { memoizeByObjectIdentity } from '../util/memoize.ts';
+import { writeBody } from './write-body.ts';
 
 /** The body of a response, whole or in pieces. Concurrent requests share one object. */
 type Body = Buffer | readonly (string | Buffer)[];
-
-/**
- * How often Node.js checks that a client reads its response. The first check takes what the
- * kernel has buffered for progress, so a client that reads nothing is closed by the second.
- */
-const PROGRESS_CHECK_MS = 10_000;
 
 // Asynchronous compression would wait for the thread pool, which a hanging disk can occupy.
 const compress = memoizeByObjectIdentity((body: Body): Buffer => {
@@ -26,10 +21,5 @@ export function sendCompressible(response: Response, body: Body): void {
   const length = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);
   response.vary('Accept-Encoding').set('Content-Length', `${length}`);
   if (acceptsGzip) response.set('Content-Encoding', 'gzip');
-  for (const chunk of chunks) response.write(chunk);
-  response.end();
-  // Otherwise, each scrape would pay for a timer. With TLS, no write completes at once.
-  setImmediate(() => {
-    if (response.socket?.writableLength) response.setTimeout(PROGRESS_CHECK_MS);
-  });
+  writeBody(response, chunks);
 }

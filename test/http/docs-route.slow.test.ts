@@ -35,18 +35,18 @@ test('all clients of a page of the manual get the same buffer', async () => {
     express()
       .use((_, response, next) => {
         const write = vi.spyOn(response, 'write');
-        response.once('finish', () => buffers.push(write.mock.calls[0]?.[0]));
+        response.once('finish', () => buffers.push(write.mock.calls[0]?.[0].buffer));
         next();
       })
       .get('/alerts', createDocsHandler('alerts')),
   );
   await Promise.all([1, 2, 3].map(async () => (await fetch(`${base}/alerts`)).text()));
   await expect.poll(() => buffers.length).toBe(3);
-  expect(buffers[0]).toBeInstanceOf(Buffer);
+  expect(buffers[0]).toBeInstanceOf(ArrayBuffer);
   expect(new Set(buffers).size).toBe(1);
 });
 
-test('a client that does not read its response is closed after 20 seconds', async () => {
+test('a client that does not read its response is closed within 20 seconds', async () => {
   // The buffers of a Unix socket do not grow, which would count as progress.
   const path = join(tempDir, 'socket');
   server = express()
@@ -57,8 +57,11 @@ test('a client that does not read its response is closed after 20 seconds', asyn
   client.write('GET / HTTP/1.1\r\nHost: node1\r\n\r\n');
   const [socket] = (await once(server, 'connection')) as [Socket];
   const startedAt = performance.now();
+  await expect.poll(() => socket.writableLength).toBeGreaterThan(0);
+  // With TLS, these bytes would be a copy.
+  expect(socket.writableLength).toBeLessThan(200_000);
   await once(socket, 'close');
   client.destroy();
-  expect(performance.now() - startedAt).toBeGreaterThan(19_000);
+  expect(performance.now() - startedAt).toBeGreaterThan(9_000);
   expect(performance.now() - startedAt).toBeLessThan(35_000);
 });

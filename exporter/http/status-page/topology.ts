@@ -84,15 +84,13 @@ const listUnknownPairs = (
   nodes: readonly NodeOverview[],
 ): readonly NodePairLinkStatus[] =>
   nodes.flatMap((from, i) =>
-    nodes
-      .slice(i + 1)
-      .map((to) => ({
-        from,
-        to,
-        linkCount: 0,
-        downLinks: undefined,
-        isInLocalPartition: false,
-      })),
+    nodes.slice(i + 1).map((to) => ({
+      from,
+      to,
+      linkCount: 0,
+      downLinks: undefined,
+      isInLocalPartition: false,
+    })),
   );
 
 /** Returns each node's position by its ID. Two nodes are side by side, and more start at the top. */
