@@ -86,8 +86,8 @@ export const settings: {
     parse: parseFilePath,
   },
   'web.reboot-lock': {
-    default: 'true',
-    help: 'Let /api/v1/may-reboot acquire the reboot lock',
+    default: 'false',
+    help: 'Let a POST to /api/v1/may-reboot acquire the reboot lock',
     parse: parseBoolean,
   },
   'dispatch.interval': {

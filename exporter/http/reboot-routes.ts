@@ -2,11 +2,9 @@ import type { Request, RequestHandler, Response } from 'express';
 import type { RebootAnswer } from '../model/reboot.ts';
 import type { RebootApprover } from '../reboot/approver.ts';
 
-/** The route that takes the lock. It is the only one that also accepts POST. */
+/** The route that takes the lock. It is the only one that accepts POST. */
 export const MAY_REBOOT_PATH = '/api/v1/may-reboot';
 
-/** The headers with which browsers mark a request that no user has asked for yet. */
-const PREFETCH_HEADERS = ['Sec-Purpose', 'Purpose', 'X-Purpose', 'X-Moz'] as const;
 const USE_DRY_RUN = '/api/v1/reboot-check answers without taking the lock.';
 
 /** Creates the handler of /api/v1/reboot-check, which never takes the reboot lock. */
@@ -29,49 +27,28 @@ export const createMayRebootHandler =
         nextStep: 'corosync-exporter may-reboot',
         notChecked: ['the whole cluster'],
       });
-    if (request.method === 'HEAD') {
-      response.set('Allow', 'GET, POST');
-      return refuse(405, 'Use POST.');
-    }
-    if (isPrefetch(request))
-      return refuse(403, 'A prefetch may not take the reboot lock.');
-    if (mayComeFromAnotherSite(request))
-      return refuse(
-        403,
-        'A browser may not take the reboot lock, because a page of another site can cause its request.',
-      );
+    // A dry run instead of the refusal would let a script reboot without the lock.
     if (!allowsLocking)
       return refuse(
         403,
-        'web.reboot-lock is false, so run corosync-exporter may-reboot on the node.',
+        'web.reboot-lock is false. Run corosync-exporter may-reboot on the node, or set web.reboot-lock: true in exporter.yml and use POST.',
       );
+    if (request.method !== 'POST') {
+      response.set('Allow', 'POST');
+      return refuse(405, 'Use POST.');
+    }
+    if (comesFromAnotherSite(request))
+      return refuse(403, 'A page of another site may not take the reboot lock.');
     return respondWithDecision(reboots, request, response, { dryRun: false });
   };
 
-const isPrefetch = (request: Request): boolean =>
-  PREFETCH_HEADERS.some((name) =>
-    /prefetch|prerender|preview/i.test(request.get(name) ?? ''),
-  );
-
-/**
- * Whether a page of another origin can have made a browser send this request. `Sec-Fetch-Mode`
- * proves nothing, because the fetch() of Node.js sends it.
- */
-function mayComeFromAnotherSite(request: Request): boolean {
-  const isForeign = (url: string | undefined): boolean =>
-    Boolean(url && !(URL.canParse(url) && new URL(url).host === request.get('Host')));
-  if (isForeign(request.get('Origin')) || isForeign(request.get('Referer')))
-    return true;
-  const site = request.get('Sec-Fetch-Site');
-  // "none" means that the user has typed the address.
-  if (site !== undefined) return site !== 'none' && site !== 'same-origin';
-  // Browsers send no Sec-Fetch-Site over plain HTTP, and a page can suppress its Referer.
-  return isBrowser(request);
+/** Whether a page of another origin has caused a POST. A browser sends `Origin` with each one. */
+function comesFromAnotherSite(request: Request): boolean {
+  const [origin, site] = [request.get('Origin'), request.get('Sec-Fetch-Site')];
+  if (site === 'cross-site' || site === 'same-site') return true;
+  if (origin === undefined) return false;
+  return !URL.canParse(origin) || new URL(origin).host !== request.get('Host');
 }
-
-/** Either header is not enough: PowerShell calls itself Mozilla, and Node.js sends a language. */
-const isBrowser = ({ headers }: Request): boolean =>
-  'accept-language' in headers && /^Mozilla\//.test(headers['user-agent'] ?? '');
 
 async function respondWithDecision(
   reboots: RebootApprover,

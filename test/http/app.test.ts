@@ -57,7 +57,12 @@ async function serve(
   writeFileSync(file, text);
   const web = await ReloadingWebConfig.open(file);
   const monitor = new ClusterMonitor({ corosync, joinsGroups: true });
-  const app = createExpressApp(monitor, { web, port: 15405, metricsPath });
+  const app = createExpressApp(monitor, {
+    web,
+    port: 15405,
+    metricsPath,
+    allowsLocking: true,
+  });
   const server = createWebServer(app, web);
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -141,7 +146,7 @@ test('/api/v1/may-reboot returns 200 if the node may reboot, and 503 otherwise',
   const corosync = createDemoCorosync();
   const url = `http://127.0.0.1:${await serve('', corosync)}/api/v1/may-reboot`;
   const ask = async (query: string) => {
-    const response = await fetch(url + query);
+    const response = await fetch(url + query, { method: 'POST' });
     return [response.status, await response.text()];
   };
   expect(await ask('?node=node2')).toEqual([

@@ -7,18 +7,19 @@ import { createExpressApp } from '../../exporter/http/app.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
 const MAY_REBOOT = '/api/v1/may-reboot?node=node2';
+const POST = { method: 'POST' };
 const REBOOT_CHECK = '/api/v1/reboot-check?node=node2';
 
 let server: Server | undefined;
 afterEach(() => void server?.close());
 
 /** Serves the simulated cluster on a free port. */
-async function serve(allowsLocking = true) {
+async function serve(options: { allowsLocking?: boolean } = { allowsLocking: true }) {
   const monitor = new ClusterMonitor({
     corosync: createDemoCorosync(),
     joinsGroups: true,
   });
-  server = createExpressApp(monitor, { port: 0, allowsLocking }).listen(0, '127.0.0.1');
+  server = createExpressApp(monitor, { port: 0, ...options }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   return {
@@ -28,9 +29,9 @@ async function serve(allowsLocking = true) {
   };
 }
 
-test('a GET takes the lock, and the answer, the page and the metric agree on its expiry', async () => {
+test('a POST takes the lock, and the answer, the page and the metric agree on its expiry', async () => {
   const { request, readHolder } = await serve();
-  const response = await request(MAY_REBOOT);
+  const response = await request(MAY_REBOOT, POST);
   expect(response.status).toBe(200);
   expect(response.headers.get('Cache-Control')).toBe('no-store');
   expect(await readHolder()).toBe('node2');
@@ -45,7 +46,7 @@ test('a GET takes the lock, and the answer, the page and the metric agree on its
   );
 });
 
-test('a POST takes the lock too, and no other route accepts one', async () => {
+test('a POST can have a body, and no other route accepts one', async () => {
   const { request, readHolder } = await serve();
   const post = { method: 'POST', body: '{}' };
   expect((await request(REBOOT_CHECK, post)).status).toBe(405);
@@ -56,37 +57,23 @@ test('a POST takes the lock too, and no other route accepts one', async () => {
 test.each<[RequestInit, number]>([
   [{ method: 'PUT' }, 405],
   [{ method: 'HEAD' }, 405],
-  [{ headers: { 'Sec-Purpose': 'prefetch;prerender' } }, 403],
-  [{ headers: { Purpose: 'prefetch' } }, 403],
-  [{ headers: { 'X-Purpose': 'preview' } }, 403],
-  [{ headers: { 'X-Moz': 'prefetch' } }, 403],
-  [{ headers: { 'Sec-Fetch-Site': 'cross-site' } }, 403],
-  [{ headers: { 'Sec-Fetch-Site': 'same-site' } }, 403],
-  [{ headers: { Referer: 'http://wiki.example.org/' } }, 403],
-  [{ headers: { Referer: 'http://127.0.0.1:1/' } }, 403],
+  [{ method: 'GET' }, 405],
+  [{ method: 'POST', headers: { 'Sec-Fetch-Site': 'cross-site' } }, 403],
+  [{ method: 'POST', headers: { 'Sec-Fetch-Site': 'same-site' } }, 403],
+  [{ method: 'POST', headers: { Origin: 'http://127.0.0.1:1' } }, 403],
   [{ method: 'POST', headers: { Origin: 'https://wiki.example.org' } }, 403],
   [{ method: 'POST', headers: { Origin: 'null' } }, 403],
-  [{ headers: { 'User-Agent': 'Mozilla/5.0', 'Accept-Language': 'en' } }, 403],
 ])('a request with %j gets status %i, and no lock', async (options, status) => {
   const { request, readHolder } = await serve();
   expect((await request(MAY_REBOOT, options)).status).toBe(status);
   expect(await readHolder()).toBeUndefined();
 });
 
-test("an address that the user has typed, or the exporter's own origin, takes the lock", async () => {
+test("a page of the exporter's own origin takes the lock", async () => {
   const { request } = await serve();
-  const typed = await request(MAY_REBOOT, {
-    headers: { 'Sec-Fetch-Site': 'none', 'User-Agent': 'Mozilla/5.0' },
-  });
-  const { origin } = new URL(typed.url);
-  const headers = {
-    'Sec-Fetch-Site': 'same-origin',
-    Origin: origin,
-    Referer: `${origin}/`,
-  };
-  expect([typed.status, (await request(MAY_REBOOT, { headers })).status]).toEqual([
-    200, 200,
-  ]);
+  const { origin } = new URL((await request('/-/healthy')).url);
+  const headers = { 'Sec-Fetch-Site': 'same-origin', Origin: origin };
+  expect((await request(MAY_REBOOT, { ...POST, headers })).status).toBe(200);
 });
 
 test('reboot-check takes no lock, and respects that of another node', async () => {
@@ -95,16 +82,23 @@ test('reboot-check takes no lock, and respects that of another node', async () =
   expect(response.status).toBe(200);
   expect(await response.json()).toMatchObject({ yes: true, dryRun: true });
   expect(await readHolder()).toBeUndefined();
-  await request('/api/v1/may-reboot?node=node3');
+  await request('/api/v1/may-reboot?node=node3', POST);
   expect((await request(REBOOT_CHECK)).status).toBe(503);
   expect((await request('/api/v1/reboot-check')).status).toBe(400);
 });
 
-test('with web.reboot-lock set to false, only reboot-check answers', async () => {
-  const { request, readHolder } = await serve(false);
-  const response = await request(MAY_REBOOT);
-  expect(response.status).toBe(403);
-  expect(await response.json()).toMatchObject({ yes: false, permanent: true });
-  expect((await request(REBOOT_CHECK)).status).toBe(200);
-  expect(await readHolder()).toBeUndefined();
-});
+test.each(['GET', 'POST'])(
+  'by default, a %s gets the remedy, and only reboot-check answers',
+  async (method) => {
+    const { request, readHolder } = await serve({});
+    const response = await request(MAY_REBOOT, { method });
+    expect(response.status).toBe(403);
+    expect(await response.json()).toMatchObject({
+      yes: false,
+      permanent: true,
+      reason: expect.stringContaining('set web.reboot-lock: true'),
+    });
+    expect((await request(REBOOT_CHECK)).status).toBe(200);
+    expect(await readHolder()).toBeUndefined();
+  },
+);

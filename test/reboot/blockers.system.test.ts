@@ -1,5 +1,6 @@
+import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
+import { EXPORTER_PATH, Exporter, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
 
@@ -8,6 +9,7 @@ beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   await startPacemakerWithResources(lab);
   await Promise.all(lab.nodes.map(({ nodeid }) => startPacemakerHelper(lab, nodeid)));
+  writeFileSync(getConfigFilePath(lab, 1), 'web.reboot-lock: true\n');
   await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
@@ -16,7 +18,10 @@ const run = async (nodeid: number, command: string) =>
   (await lab.exec(nodeid, 'bash', ['-c', command])).stdout;
 /** Returns the response of node1's exporter to a reboot request for a node. */
 async function askReboot(node: string): Promise<string> {
-  const body = await run(1, `curl -s 'localhost:15405/api/v1/may-reboot?node=${node}'`);
+  const body = await run(
+    1,
+    `curl -s -X POST 'localhost:15405/api/v1/may-reboot?node=${node}'`,
+  );
   const { yes, reason } = JSON.parse(body);
   return JSON.stringify({ yes, reason });
 }

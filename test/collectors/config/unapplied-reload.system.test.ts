@@ -38,7 +38,7 @@ test('what a reload does not apply blocks the reboot until it is undone', async 
   await restartExporter(1);
   await expect.poll(() => readPendingChanges(exporters[0])).toEqual(keys);
   const mayReboot = async () =>
-    (await exporters[0]?.scrape('/api/v1/may-reboot?node=node1'))?.body;
+    (await exporters[0]?.scrape('/api/v1/reboot-check?node=node1'))?.body;
   await expect.poll(mayReboot).toMatch(/Do not reboot node1.*unapplied changes/);
 
   await reload((text) => text.replace(PORT + OPTIONS, ''));

@@ -116,7 +116,10 @@ export class TestCluster {
   /** Requests the reboot lock over HTTP. The response becomes a part of the output. */
   async requestReboot(node: string): Promise<void> {
     const startedAt = Date.now();
-    const { status, body } = await this.machine.get(`/api/v1/may-reboot?node=${node}`);
+    const { status, body } = await this.machine.get(
+      `/api/v1/may-reboot?node=${node}`,
+      'POST',
+    );
     this.#responses.push({ status, body: status === 404 ? null : JSON.parse(body) });
     // Later timestamps must not depend on how long the request took.
     await this.wait(TICK_SECONDS - (Date.now() - startedAt) / 1000);

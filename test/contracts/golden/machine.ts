@@ -96,7 +96,7 @@ export class FakeMachine {
   }
 
   /** Requests a page. The clock advances only while the exporter waits for a timer. */
-  async get(path: string): Promise<HttpResponse> {
+  async get(path: string, method = 'GET'): Promise<HttpResponse> {
     const server = this.#server;
     if (!server) throw new Error('The exporter does not listen');
     const { port } = server.address() as net.AddressInfo;
@@ -104,7 +104,7 @@ export class FakeMachine {
       server.prependOnceListener('request', (_, response) => resolve(response)),
     );
     const result = new Promise<HttpResponse>((resolve, reject) => {
-      const options = { host: '127.0.0.1', port, path, agent: false };
+      const options = { host: '127.0.0.1', port, path, method, agent: false };
       const request = http.get(options, async (response) => {
         const body = Buffer.concat(await response.toArray()).toString();
         resolve({ status: response.statusCode ?? 0, body });

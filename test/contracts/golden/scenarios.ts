@@ -363,7 +363,7 @@ function replyToLockRequests(
 const requestLock = (reasons: Record<number, string>): Scenario => ({
   async run(cluster) {
     replyToLockRequests(cluster, reasons);
-    await cluster.start();
+    await cluster.start('--web.reboot-lock');
     await cluster.requestReboot('node1');
     await cluster.wait(140);
   },

@@ -43,7 +43,7 @@ const cliOutput = (node: number, args: string) => (): string =>
 
 /** Reads the reboot decision over HTTP, because the command would take a minute to start. */
 const rebootDecision = (node: number) => (): string =>
-  JSON.parse(queryNode('get', node, `/api/v1/may-reboot?node=node${node}`) || '{}')
+  JSON.parse(queryNode('get', node, `/api/v1/reboot-check?node=node${node}`) || '{}')
     .reason ?? '';
 
 /** Reads a section of the status page as plain text. */

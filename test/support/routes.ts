@@ -1,0 +1,13 @@
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import { createExpressApp } from '../../exporter/http/app.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+
+/** Lists the paths that the application has registered, so that a test cannot miss a new route. */
+export function listRoutes(): string[] {
+  const monitor = new ClusterMonitor({
+    corosync: createDemoCorosync(),
+    joinsGroups: false,
+  });
+  const { stack } = createExpressApp(monitor, { port: 0 }).router;
+  return stack.flatMap(({ route }) => route?.path ?? []);
+}
