@@ -12,6 +12,8 @@ import type { ClusterSnapshot } from './state.ts';
 
 /** How long the alerts wait after a clean stop of Corosync without an approved reboot. */
 const CLEAN_STOP_WAIT_MS = 300_000;
+/** The longest wait for a node that holds the reboot lock. */
+const APPROVED_STOP_WAIT_MS = 600_000;
 
 /** Whether a problem says that a node is not in the cluster. */
 export const reportsAbsentNode = ({ check }: Problem): boolean =>
@@ -112,9 +114,10 @@ function findEndOfPlannedAbsence(
   // The peers report a loop as a warning, so the node's critical CorosyncDown still waits.
   if (problem.check.id === CorosyncNodeMissing.id && isStopLoop(absence, state.events))
     return undefined;
-  if (state.rebootLockHolder?.id === absence.node.id) return state.rebootLockExpiresAt;
+  if (state.rebootLockHolder?.id === absence.node.id)
+    return findEndOfApprovedWait(absence.time, state.rebootLockExpiresAt, state.time);
   return absence.approvedUntil === undefined
-    ? findEndOfWait(absence.time, state.time)
+    ? findEndOfWait(absence.time, CLEAN_STOP_WAIT_MS, state.time)
     : undefined;
 }
 
@@ -123,12 +126,24 @@ function findEndOfOwnReboot(node: OfflineNode, now: number): number | undefined 
   const { shutDownAt, approvedUntil = 0, ranUnobservedAt, lacksConfigFile } = node;
   if (shutDownAt === undefined || ranUnobservedAt || lacksConfigFile) return undefined;
   return shutDownAt <= now && now < approvedUntil
-    ? approvedUntil
-    : findEndOfWait(shutDownAt, now);
+    ? findEndOfApprovedWait(shutDownAt, approvedUntil, now)
+    : findEndOfWait(shutDownAt, CLEAN_STOP_WAIT_MS, now);
+}
+
+/** The lock can be renewed while its node is away, so the wait also counts from the stop. */
+function findEndOfApprovedWait(
+  stoppedAt: number,
+  lockExpiresAt: number | undefined,
+  now: number,
+): number | undefined {
+  const latest = findEndOfWait(stoppedAt, APPROVED_STOP_WAIT_MS, now);
+  return latest && lockExpiresAt && Math.min(latest, lockExpiresAt);
 }
 
 /** A stop in the future comes from a wrong clock, and must not prolong the wait. */
-const findEndOfWait = (stoppedAt: number, now: number): number | undefined =>
-  Math.abs(now - stoppedAt) < CLEAN_STOP_WAIT_MS
-    ? stoppedAt + CLEAN_STOP_WAIT_MS
-    : undefined;
+const findEndOfWait = (
+  stoppedAt: number,
+  waitMs: number,
+  now: number,
+): number | undefined =>
+  Math.abs(now - stoppedAt) < waitMs ? stoppedAt + waitMs : undefined;

@@ -85,11 +85,13 @@ export const targetRules: readonly Rule[] = [
   },
   {
     comment:
-      'With the label node, Alertmanager can inhibit this alert while the node is reported as offline.',
+      'With the label node, Alertmanager can inhibit this alert while the node is reported as offline.\nThe reboot lock can be renewed, so it adds at most five minutes to the delay.',
     alert: EXPORTER_DOWN,
     expr: [
       `(up == 0) * on (${TARGET}) group_left (node) ${TARGET_NODES}`,
-      'unless on (cluster, node) corosync_exporter_reboot_lock_expiry_timestamp_seconds',
+      `unless on (cluster, node) ${nest(
+        'corosync_exporter_reboot_lock_expiry_timestamp_seconds\nand on (cluster, node) last_over_time(corosync_node_info{local="true"}[5m])',
+      )}`,
       'unless on (cluster, node) (corosync_node_usually_off unless on (cluster, node) corosync_membership_member == 1)',
     ].join('\n'),
     for: '5m',

@@ -80,10 +80,30 @@ describe('a planned absence', () => {
     ]);
   });
 
-  test('gives a problem its whole delay if it outlasts an early end of the lock', () => {
+  test('gives a consequence its whole delay if it outlasts an early end of the lock', () => {
     run(8, rebooting);
-    expect(listFiring(run(4, { absent: [3], events: [shutdown] }))).toEqual([]);
-    expect(listFiring(run(1, { absent: [3], events: [shutdown] }))).toContain(MISSING);
+    expect(listFiring(run(4, { absent: [3], events: [shutdown] }))).not.toContain(
+      ONE_VOTE,
+    );
+    expect(listFiring(run(1, { absent: [3], events: [shutdown] }))).toContain(ONE_VOTE);
+  });
+
+  test.each([
+    ['is renewed', () => ({ ...LOCK, rebootLockExpiresAt: Date.now() + 600_000 })],
+    [
+      'is released at the last moment',
+      () => (Date.now() < START + 540_000 ? LOCK : {}),
+    ],
+    ['is released and taken again', () => (Date.now() % 240_000 < 120_000 ? LOCK : {})],
+  ])('ends ten minutes after the node has left, if the lock %s', (_, getLock) => {
+    const runMinute = (): string[] => {
+      const state = run(0, { absent: [3], events: [shutdown], ...getLock() });
+      vi.advanceTimersByTime(60_000);
+      return listFiring(state);
+    };
+    for (let minute = 0; minute < 10; minute++)
+      expect(runMinute()).not.toContain(MISSING);
+    expect(runMinute()).toContain(MISSING);
   });
 
   test('does not end an alert that is firing already', () => {

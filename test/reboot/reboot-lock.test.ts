@@ -199,6 +199,18 @@ beforeAll(() => {
 afterAll(() => vi.useRealTimers());
 beforeEach(() => resetCluster());
 
+test('a request that waits for a reply, and is then denied, never shows as the holder', async () => {
+  getExporter(3).isFrozen = true;
+  const request = getExporter(1).lock.acquire(3, NODE_IDS);
+  for (let second = 0; second < 15; second++) {
+    // A join makes every exporter hand over its claims.
+    if (second === 2) messages.push({ nodeid: 3 });
+    await advance(1_000);
+    expect(listHolders()).toEqual([undefined, undefined, undefined]);
+  }
+  expect(await request).toMatchObject({ code: 'ExporterSilent' });
+});
+
 test('one of three concurrent requests wins, and its node can renew the lock until it reboots', async () => {
   const results = await Promise.all(NODE_IDS.map((id) => acquire(id)));
   expect(results).toEqual([GRANTED, heldBy(1), heldBy(1)]);

@@ -6,6 +6,11 @@ import type { WireRebootLockClaim } from '../../formats/lock-messages.ts';
  */
 export const LOCK_TTL_MS = 600_000;
 /**
+ * The age from which a claim counts as granted without its requester's word. By then, the requester
+ * has stopped waiting for replies, and has withdrawn a request that was denied.
+ */
+const DECISION_MS = 12_000;
+/**
  * The most released or expired reboot lock requests that are remembered. It limits memory
  * use, and the size of the message that sends the lock's state to a joining exporter.
  */
@@ -23,6 +28,10 @@ export interface RebootLockClaim extends Omit<WireRebootLockClaim, 'remainingMs'
    * It is only displayed.
    */
   readonly expiresAt: number;
+  /** The node whose exporter has asked. Unknown for a claim from a handover or from the file. */
+  readonly requesterId?: number | undefined;
+  /** The requester has said that the request was granted. */
+  readonly isConfirmed?: boolean;
 }
 
 interface ClaimEnd {
@@ -71,13 +80,23 @@ export class RebootLockClaims {
     return [...this.#claims.values()].sort((a, b) => a.deadline - b.deadline);
   }
 
+  /** Lists the active claims whose request was granted, the earliest expiry first. */
+  listGranted(): readonly RebootLockClaim[] {
+    return this.list().filter(
+      ({ isConfirmed, deadline }) =>
+        isConfirmed || deadline - performance.now() <= LOCK_TTL_MS - DECISION_MS,
+    );
+  }
+
   /**
    * Lists the active claims on the reboot lock for sending to other exporters. Each has
    * its remaining time instead of a deadline on the local clock.
    */
   share(): readonly WireRebootLockClaim[] {
-    return this.list().map(({ deadline, expiresAt, ...claim }) => ({
-      ...claim,
+    return this.list().map(({ requestId, nodeId, bootId, deadline }) => ({
+      requestId,
+      nodeId,
+      bootId,
       remainingMs: Math.ceil(deadline - performance.now()),
     }));
   }
@@ -85,20 +104,31 @@ export class RebootLockClaims {
   /**
    * Claims the reboot lock for a node, when Corosync has just delivered the request for it.
    */
-  add(requestId: string, nodeId: number): void {
+  add(requestId: string, nodeId: number, requesterId: number): void {
     this.adopt({
       requestId,
       nodeId,
+      requesterId,
       bootId: this.#getBootId(nodeId),
       remainingMs: LOCK_TTL_MS,
     });
+  }
+
+  /** Notes that a request was granted. With `senderId`, only if that node has made the request. */
+  confirm(requestId: string, senderId?: number): void {
+    const claim = this.#claims.get(requestId);
+    if (claim && (senderId === undefined || senderId === claim.requesterId))
+      this.#claims.set(requestId, { ...claim, isConfirmed: true });
   }
 
   /**
    * Stores a claim on the reboot lock, such as one received from another exporter,
    * unless it is known to have ended.
    */
-  adopt({ remainingMs, ...claim }: WireRebootLockClaim): void {
+  adopt({
+    remainingMs,
+    ...claim
+  }: WireRebootLockClaim & Pick<RebootLockClaim, 'requesterId'>): void {
     if (this.hasEnded(claim.requestId)) return;
     const known = this.#claims.get(claim.requestId);
     const ttlMs = Math.min(remainingMs, LOCK_TTL_MS);

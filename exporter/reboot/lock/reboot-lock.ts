@@ -101,6 +101,8 @@ export class RebootLock {
   readonly #claims: RebootLockClaims;
   /** This exporter's lock requests and dry runs that are waiting for replies, by request ID. */
   readonly #openRequests = new Map<string, OpenRequest>();
+  /** This exporter's lock requests that it has neither granted nor withdrawn yet. */
+  readonly #undecidedIds = new Set<string>();
   /** Resolves when the last change has been saved. */
   #saved: Promise<void> | undefined;
   #joinCount = 0;
@@ -117,15 +119,15 @@ export class RebootLock {
     if (restored !== undefined) this.#merge(restored);
   }
 
-  /** The node that holds the lock, if any. */
+  /** The node that holds the lock, if any. A request that can still be denied does not count. */
   get holder(): Node | undefined {
-    const claim = this.#claims.list().at(-1);
+    const claim = this.#claims.listGranted().at(-1);
     return claim && this.#options.resolveNode(claim.nodeId);
   }
 
   /** When the lock expires, in milliseconds since the Unix epoch. Undefined if it is free. */
   get expiresAt(): number | undefined {
-    return this.#claims.list().at(-1)?.expiresAt;
+    return this.#claims.listGranted().at(-1)?.expiresAt;
   }
 
   /**
@@ -138,11 +140,21 @@ export class RebootLock {
     options: LockRequestOptions = {},
   ): Promise<RebootRefusal | undefined> {
     const requestId = randomUUID();
+    this.#undecidedIds.add(requestId);
     const denial =
       (await this.#askAll({ kind: 'request', requestId, nodeId }, members, options)) ??
       this.#verifyClaim(requestId, nodeId);
-    if (denial !== undefined) await this.#send({ kind: 'release', requestId });
+    if (denial === undefined) await this.#announceGrant(requestId);
+    else await this.#send({ kind: 'release', requestId });
+    this.#undecidedIds.delete(requestId);
     return denial;
+  }
+
+  /** The peers take a claim for granted when its requester hands it over. */
+  async #announceGrant(requestId: string): Promise<void> {
+    this.#claims.confirm(requestId);
+    const claims = this.#claims.share().filter((each) => each.requestId === requestId);
+    await this.#send({ kind: 'handover', claims, releasedIds: [] });
   }
 
   /**
@@ -214,7 +226,8 @@ export class RebootLock {
    * Resolves to false if Corosync did not accept all of it.
    */
   async handOver(): Promise<boolean> {
-    const { claims, releasedIds } = this.#getState();
+    const { claims: all, releasedIds } = this.#getState();
+    const claims = all.filter(({ requestId }) => !this.#undecidedIds.has(requestId));
     // Each message is complete and fits into a datagram, because an exporter that joins
     // between two pieces could not use them.
     for (let i = 0; i < claims.length; i += CLAIMS_PER_HANDOVER) {
@@ -249,6 +262,8 @@ export class RebootLock {
         break;
       case 'handover':
         this.#merge(message);
+        for (const { requestId } of message.claims)
+          this.#claims.confirm(requestId, event.nodeid);
         // The sender has restored these from its file, and could not know that they have ended.
         void this.#announceEnds(
           message.claims
@@ -412,7 +427,7 @@ export class RebootLock {
     if (verdict === undefined) {
       // The holder may request the lock again. The claim comes before the first await,
       // because it must follow the order in which the requests were delivered.
-      if (request.kind === 'request') this.#claims.add(requestId, nodeId);
+      if (request.kind === 'request') this.#claims.add(requestId, nodeId, requesterId);
       const saved =
         request.kind === 'request' &&
         Promise.race([this.#saved, sleep(SAVE_TIMEOUT_MS, undefined, { ref: false })]);

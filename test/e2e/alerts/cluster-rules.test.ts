@@ -94,6 +94,9 @@ const reportsNode1: Node = (_, id) => ({
   ...quorate(id, [2, 3]),
   'corosync_health_check{check="CorosyncNodeMissing",state="firing"}': 1,
 });
+const showsLockOfNode1 = healthyWith(
+  'corosync_exporter_reboot_lock_expiry_timestamp_seconds{node_id="1",node="node1"}',
+);
 const renamed: Node = () => ({
   up: 1,
   corosync_up: 1,
@@ -307,6 +310,22 @@ test('CorosyncSilent fires without a break until a day after the last scrape', (
         expectValue(`count_over_time(${firing}[24h15m] offset 1h15m)`, 46),
         expectValue(`absent_over_time(${firing}[45m])`, 1),
       ],
+    },
+  ]);
+});
+
+test('a reboot lock that is renewed defers CorosyncExporterDown only until ten minutes have passed', () => {
+  const nodes = [poweredOff, showsLockOfNode1, showsLockOfNode1];
+  const series = buildSeries({ name: 'renewed', nodes, alerts: {} });
+  const expectFiring = (second: number, value: number) => ({
+    expr: 'count(ALERTS{alertstate="firing"}) or vector(0)',
+    eval_time: `${FAULT_AT + second}s`,
+    exp_samples: [{ labels: '{}', value }],
+  });
+  testRules([writeRules(['CorosyncExporterDown'])], 15, [
+    {
+      ...simulateScrapes(series, 15, FAULT_AT + 660),
+      promql_expr_test: [expectFiring(570, 0), expectFiring(615, 1)],
     },
   ]);
 });
