@@ -3,6 +3,7 @@ import type {
   RebootAnswer,
   RebootVerdict,
 } from '../model/reboot.ts';
+import { escapeControls } from '../util/shell.ts';
 import { formatList } from '../util/text.ts';
 import { findRefusal, findUnproven } from './verdicts.ts';
 
@@ -40,8 +41,8 @@ export function buildRebootAnswer(
     reason,
     code,
     permanent,
-    nextStep,
-    procedure,
+    nextStep: escapeControls(nextStep),
+    procedure: procedure?.map(escapeControls),
     progress,
     ...common,
   };

@@ -10,6 +10,7 @@ import {
 } from '../collectors/config/quorum-conflicts.ts';
 import { COROSYNC_CONF_PATH } from '../corosync/problems/commands.ts';
 import type { CorosyncTestResult } from '../model/reboot.ts';
+import { truncate } from '../util/text.ts';
 
 /** The test resolves the names of all nodes, which can hang. */
 const TIMEOUT_MS = 15_000;
@@ -100,11 +101,11 @@ function runTest(
 }
 
 /** Returns the last line that says more than that Corosync exits, without its log prefix. */
-const extractMessage = (output: string): string | undefined =>
-  output
+function extractMessage(output: string): string | undefined {
+  const message = output
     .split('\n')
     .filter((line) => line.trim() !== '' && !line.includes('Engine exiting'))
     .at(-1)
-    ?.replace(/^.*?\[[A-Z]+ *\] /, '')
-    .slice(0, MAX_MESSAGE_LENGTH)
-    .replace(/[.\s]+$/, '');
+    ?.replace(/^.*?\[[A-Z]+ *\] /, '');
+  return message && truncate(message, MAX_MESSAGE_LENGTH).replace(/[.\s]+$/, '');
+}

@@ -15,6 +15,10 @@ export const formatListWithIsOrAre = (words: readonly string[]): string =>
 export const pluralize = (noun: string, count: number): string =>
   count === 1 ? noun : `${noun}s`;
 
+/** Cuts a text to at most `length` UTF-16 code units, but never within a character. */
+export const truncate = (text: string, length: number): string =>
+  text.slice(0, length).replace(/\p{Surrogate}$/u, '');
+
 /** Replaces each `{name}` in a template with the value of that name. */
 export const fillTemplate = (
   template: string,

@@ -8,7 +8,10 @@ import { stringify } from 'yaml';
 import { readConfig, settings } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
+import { CorosyncNodeMissing } from '../../exporter/corosync/checks.ts';
+import { createProblem } from '../../exporter/model/problem.ts';
 import { sh } from '../../exporter/util/shell.ts';
+import { truncate } from '../../exporter/util/text.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -148,6 +151,25 @@ test('any node name remains a single argument in a suggested command', () => {
     runs,
   );
   const script = names.map((each) => sh`printf '%s\\0' ${each}`).join('\n');
-  const printed = execFileSync('sh', ['-c', script], { encoding: 'utf8' });
+  const printed = execFileSync('bash', ['-c', script], { encoding: 'utf8' });
   expect(printed.split('\0').slice(0, -1)).toEqual(names);
+});
+
+test.each(['bash', 'sh'])('no name ends the comment of a next step in %s', (shell) => {
+  const name = "a'\necho RAN\r";
+  const commands = [`: # on ${name}`, sh`: ${name}   # then run "x ${name}"`].map(
+    (command) =>
+      createProblem(CorosyncNodeMissing, { node: name, node_id: 1 }, { command })
+        .command,
+  );
+  const script = commands.join('\n');
+  expect(execFileSync(shell, ['-c', script], { encoding: 'utf8' })).toBe('');
+});
+
+test('a cut keeps a character whole, or drops it', () => {
+  expect([3, 4, 5].map((length) => truncate('a😀😀', length))).toEqual([
+    'a😀',
+    'a😀',
+    'a😀😀',
+  ]);
 });

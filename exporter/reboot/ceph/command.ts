@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { constants } from 'node:os';
+import { truncate } from '../../util/text.ts';
 
 const { errno } = constants;
 
@@ -75,7 +76,7 @@ export function createCephCommandRunner(
  */
 function extractMessage(stderr: string): string {
   const lastLine = stderr.trim().split('\n').at(-1) ?? '';
-  return lastLine.slice(0, MAX_MESSAGE_LENGTH).replace(/\.$/, '');
+  return truncate(lastLine, MAX_MESSAGE_LENGTH).replace(/\.$/, '');
 }
 
 function classifyFailure(

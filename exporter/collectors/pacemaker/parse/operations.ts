@@ -1,5 +1,6 @@
 import type { ResourceManagerEvent } from '../../../model/service.ts';
 import { groupByKeys } from '../../../util/group-by.ts';
+import { truncate } from '../../../util/text.ts';
 import type { StrayInstance } from '../state.ts';
 import type { Cib } from './cib.ts';
 import { readFencingEvents } from './fence-history.ts';
@@ -224,7 +225,7 @@ function formatReason({
   const reason = exitreason
     ? `${task}: ${result}. ${parseExitReason(exitreason)}`
     : `${task}: ${result}`;
-  return reason.slice(0, MAX_REASON_LENGTH);
+  return truncate(reason, MAX_REASON_LENGTH);
 }
 
 /** Returns when an operation began or, if it recurs, when its result last changed. */
