@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
 import type { AlertDelayOverride } from '../health/overrides.ts';
 import { ConfigError } from './config-error.ts';
-import { redactText } from './redact.ts';
 import {
   InvalidSettingValueError,
   isSettingName,
@@ -24,6 +23,13 @@ export interface ExporterConfig extends SettingValues {
    */
   readonly overrides: readonly AlertDelayOverride[];
 }
+
+/** The keys of exporter.yml. Those below `checks` have the names of checks and resources. */
+const KNOWN_KEYS: readonly string[] = [
+  ...Object.keys(settings),
+  'checks.*',
+  'problems',
+];
 
 /** The settings on the command line, by name. A flag that can be repeated has a list. */
 export type FlagValuesBySettingName = Readonly<
@@ -52,7 +58,7 @@ export async function readConfig(
     const { isCheckOverrideSetting, parseCheckDelayOverrides } = await import(
       './check-overrides.ts'
     );
-    for (const setting of await readYamlSettings(file)) {
+    for (const setting of await readYamlSettings(file, KNOWN_KEYS)) {
       if (isCheckOverrideSetting(setting))
         overrides.push(...parseCheckDelayOverrides(setting));
       else apply(setting, dirname(file));
@@ -108,9 +114,11 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
   const negated = names.find((name) => key === `no-${name}`);
   if (negated) throw error(`only a flag can start with no-. Write ${negated}: false`);
   if (fullName) throw error(`indent it below its section, or write ${fullName}`);
-  // The error hides what follows a space in the key, which could be a password.
+  // The error does not repeat an unknown key, which could be a password.
   const hyphenated = key.replaceAll(' ', '-');
   if (isSettingName(hyphenated)) throw error(`unknown setting. Write ${hyphenated}`);
+  if (/^(Corosync|Pacemaker|Proxmox|Drbd|Sbd)[A-Z]/.test(key))
+    throw error('indent a check below "checks:"');
   throw error(`unknown setting. Use one of ${names.join(', ')}, checks`);
 }
 
@@ -126,8 +134,8 @@ function parseSetting(
     } catch (reason) {
       if (!(reason instanceof InvalidSettingValueError)) throw reason;
       // The text can be the content of web.yml instead of its path.
-      const quoted = name === 'web.config.file' ? redactText(text) : text;
-      throw error(`${reason.message}, not ${JSON.stringify(quoted)}`);
+      if (name === 'web.config.file') throw error(reason.message);
+      throw error(`${reason.message}, not ${JSON.stringify(text)}`);
     }
   };
   if (key === 'web.listen-address') {

@@ -3,8 +3,8 @@ import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { withDeadline } from '../util/deadline.ts';
 import { log } from '../util/log.ts';
-import { ConfigError } from './config-error.ts';
 import {
+  admitsEveryone,
   describeTlsAndAuthentication,
   NO_WEB_CONFIG,
   parseWebConfig,
@@ -17,6 +17,7 @@ const RELOAD_TIMEOUT_MS = 500;
 const RETRY_INTERVAL_MS = 1_000;
 /** How often the files are checked between requests. */
 const WATCH_INTERVAL_MS = 2_000;
+const RESTART_FOR_TLS = 'restart the exporter to turn on TLS';
 
 /** What a web server enforces. The running exporter sends this to `doctor`. */
 export interface WebConfigStatus {
@@ -29,9 +30,17 @@ export interface WebConfigStatus {
   readonly error?: string | undefined;
 }
 
+/** What an exporter enforces after it has read the file. */
+interface ReloadResult {
+  readonly config: WebConfig;
+  /** Why the file is not in effect, or only in part. */
+  readonly error?: string;
+}
+
 /** The settings of `web.config.file`, which follow changes of the file and its certificates. */
 export class ReloadingWebConfig {
   #current = NO_WEB_CONFIG;
+  /** The last text that was applied as a whole. */
   #text = '';
   #error: string | undefined;
   #fileVersions = '';
@@ -72,7 +81,7 @@ export class ReloadingWebConfig {
     };
   }
 
-  /** Applies changed files. The settings stay if the files are unusable, or the disk hangs. */
+  /** Applies changed files. It does not wait for a disk that hangs. */
   async refresh(): Promise<WebConfig> {
     if (this.#file !== undefined) await this.#reloadWithDeadline();
     return this.#current;
@@ -94,35 +103,70 @@ export class ReloadingWebConfig {
     const isDue = performance.now() >= this.#retryAtMs || Date.now() > validUntilMs;
     if (versions === this.#fileVersions && !isDue) return;
     this.#fileVersions = versions;
-    try {
-      const path = this.#rereadablePath;
-      await this.#apply(file, path === undefined ? this.#text : await readText(path));
-      this.#error = undefined;
-      this.#retryAtMs = Number.POSITIVE_INFINITY;
-    } catch (reason) {
-      const error = (reason as Error).message;
-      if (error !== this.#error)
+    const { config, error } = await this.#read(file);
+    const hasChanged = !isDeepStrictEqual(config, this.#current);
+    if (error && (error !== this.#error || config.isClosed !== this.#current.isClosed))
+      if (config.isClosed)
+        log.error('Cannot reload the web configuration; refusing every request', {
+          error,
+        });
+      else
         log.warn('Cannot reload the web configuration; keeping the last one', {
           error,
         });
-      this.#error = error;
-      this.#retryAtMs = performance.now() + RETRY_INTERVAL_MS;
-      // A mistake in the file must not keep a renewed certificate from being served.
-      await this.#apply(file, this.#text).catch(() => {});
-    }
+    this.#error = error;
+    this.#retryAtMs = error ? performance.now() + RETRY_INTERVAL_MS : Infinity;
+    if (!hasChanged) return;
+    this.#current = config;
+    if (!config.isClosed)
+      log.info('Reloaded the web configuration', {
+        access: describeTlsAndAuthentication(config),
+      });
   }
 
-  async #apply(file: string, text: string): Promise<void> {
-    const next = await parseWebConfig(file, text);
+  async #read(file: string): Promise<ReloadResult> {
+    let text: string | undefined;
+    let next: WebConfig;
+    try {
+      const path = this.#rereadablePath;
+      text = path === undefined ? this.#text : await readText(path);
+      next = await parseWebConfig(file, text);
+    } catch (reason) {
+      // While a certificate is being replaced, the text is the same, and asks for nothing new.
+      const config = closeIfOpen(await this.#keepSettings(file), text !== this.#text);
+      return { config, error: (reason as Error).message };
+    }
     const obstacle = findReloadObstacle(this.#current, next, text);
-    if (obstacle) throw new ConfigError(`${file}: ${obstacle}`);
-    this.#text = text;
-    if (isDeepStrictEqual(next, this.#current)) return;
-    this.#current = next;
-    log.info('Reloaded the web configuration', {
-      access: describeTlsAndAuthentication(next),
-    });
+    if (obstacle === undefined) {
+      this.#text = text;
+      return { config: next };
+    }
+    const kept = await this.#keepSettings(file);
+    // The users of an incomplete file must not replace a complete list.
+    const takesUsers = obstacle === RESTART_FOR_TLS || kept.users.size === 0;
+    const config = closeIfOpen(
+      takesUsers ? replaceUsers(kept, next) : kept,
+      next.tls?.clientPolicy?.isRequired === true,
+    );
+    return { config, error: `${file}: ${obstacle}` };
   }
+
+  /** Returns the settings in effect. A mistake in the file must not hold back a renewed certificate. */
+  async #keepSettings(file: string): Promise<WebConfig> {
+    const { isClosed: _, ...kept } = this.#current;
+    const { tls } = await parseWebConfig(file, this.#text).catch(() => kept);
+    return isDeepStrictEqual(tls, kept.tls) ? kept : { ...kept, tls };
+  }
+}
+
+/** An operator who has begun to restrict access must not be left with an open port. */
+const closeIfOpen = (config: WebConfig, mayBeRestricted: boolean): WebConfig =>
+  mayBeRestricted && admitsEveryone(config) ? { ...config, isClosed: true } : config;
+
+function replaceUsers(config: WebConfig, { users }: WebConfig): WebConfig {
+  if (users.size === 0) return config;
+  const restrictions = [...new Set([...config.restrictions, 'basic_auth_users'])];
+  return { ...config, users, restrictions };
 }
 
 const readText = async (file: string): Promise<string> =>
@@ -140,7 +184,7 @@ function findReloadObstacle(
   const missing = current.restrictions.find((key) => !next.restrictions.includes(key));
   if (missing)
     return `${missing} is missing, so the file may be incomplete. Restore the setting, or restart the exporter to remove it`;
-  if (next.tls && !current.tls) return 'restart the exporter to turn on TLS';
+  if (next.tls && !current.tls) return RESTART_FOR_TLS;
   // 192.0.2.1 is the first part of 192.0.2.10.
   const mayBeCutOff = next.tls?.clientPolicy?.allowedSans?.some(
     (name) =>

@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../util/log.ts';
 import { parseDurationMs } from './duration.ts';
 import { isPossibleHost } from './host.ts';
-import { redactPath } from './redact.ts';
 
 /** The path under which the metrics are served, unless `web.telemetry-path` is set. */
 export const DEFAULT_METRICS_PATH = '/metrics';
@@ -222,9 +221,7 @@ function parseFilePath(text: string, directory?: string): string {
     .map((base) => resolve(base, text))
     .find(pathMayExist);
   if (path) return path;
-  throw new InvalidSettingValueError(
-    `there is no file ${redactPath(directory, text)}. Write the path of a file`,
-  );
+  throw new InvalidSettingValueError('there is no such file. Write the path of a file');
 }
 
 function parseBoolean(text: string): boolean {

@@ -2,7 +2,6 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
-import { redactPath } from './redact.ts';
 import { parseChoices, parseTlsProtocolOptions } from './tls-protocol.ts';
 import { createTrustAnchors, type TrustAnchors } from './trust-anchors.ts';
 import type { YamlSetting } from './yaml.ts';
@@ -74,8 +73,7 @@ export async function readTlsConfig(
     cert: await read(cert, 'CERTIFICATE'),
     key: await read(key, 'PRIVATE KEY'),
   };
-  const caSource = ca && namesFile(ca) ? resolvePath(ca) : 'the text';
-  const anchors = ca && parseClientCa(await read(ca, 'CERTIFICATE'), caSource, ca);
+  const anchors = ca && parseClientCa(await read(ca, 'CERTIFICATE'), ca);
   try {
     createSecureContext(options);
     // OpenSSL has compared the key only with a certificate of the same type, such as RSA.
@@ -93,15 +91,11 @@ export async function readTlsConfig(
   };
 }
 
-function parseClientCa(
-  pem: string,
-  source: string,
-  { error }: YamlSetting,
-): TrustAnchors {
+function parseClientCa(pem: string, { error }: YamlSetting): TrustAnchors {
   try {
     return createTrustAnchors(pem);
   } catch {
-    throw error(`a certificate in ${source} is damaged or incomplete. Copy it again`);
+    throw error('a certificate is damaged or incomplete. Copy it again');
   }
 }
 
@@ -151,11 +145,11 @@ async function readPem(
   } catch (reason) {
     const { code } = reason as NodeJS.ErrnoException;
     throw error(
-      `${redactPath(directory, `${value}`)} cannot be read (${code}). Check the path and the permissions`,
+      `the file cannot be read (${code}). Check the path and the permissions`,
     );
   }
   if (text.includes(`${pemLabel}-----`)) return text;
-  throw error(`write a PEM file with a ${pemLabel}. ${path} has none`);
+  throw error(`write the path of a PEM file with a ${pemLabel}`);
 }
 
 function explainTlsError(error: string, key: string): string {

@@ -1,5 +1,4 @@
 import type { SecureContextOptions, SecureVersion } from 'node:tls';
-import { redactText } from './redact.ts';
 import type { YamlSetting } from './yaml.ts';
 
 /** Translates the names of Go, which exporter-toolkit uses, to the values for Node.js. */
@@ -76,10 +75,12 @@ export function parseChoices<Value>(
   choices: Choices<Value>,
 ): Value[] {
   if (setting === undefined) return [];
-  return [...new Set([setting.value ?? []].flat())].map((name) => {
+  const values = [setting.value ?? []].flat().map((name, index) => {
     if (Object.hasOwn(choices, name)) return choices[name] as Value;
+    const subject = Array.isArray(setting.value) ? `entry ${index + 1}` : 'the value';
     throw setting.error(
-      `${JSON.stringify(redactText(name))} is not supported. Write one of ${Object.keys(choices).join(', ')}`,
+      `${subject} is not supported. Write one of ${Object.keys(choices).join(', ')}`,
     );
   });
+  return [...new Set(values)];
 }

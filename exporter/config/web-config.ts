@@ -13,6 +13,8 @@ export interface WebConfig {
   readonly rateLimit?: RateLimit | undefined;
   /** The keys that are set and can restrict access. All users together count as one. */
   readonly restrictions: readonly string[];
+  /** Every request is refused, because the file may restrict access in a way that is not in effect. */
+  readonly isClosed?: boolean;
 }
 
 /** Without `web.config.file`, there is no TLS and no authentication. */
@@ -56,15 +58,22 @@ const SUPPORTED_KEYS = [
   'rate_limit.interval',
   'rate_limit.burst',
 ];
+const KNOWN_KEYS = SUPPORTED_KEYS.map((key) => key.replace(/\.NAME$/, ''));
 const BCRYPT_HASH = /^\$2[aby]\$\d\d\$[./\w]{53}$/;
 
 /** Parses the text of `web.config.file`, and loads its certificates. Throws a ConfigError. */
 export async function parseWebConfig(file: string, text: string): Promise<WebConfig> {
   const { parseYamlSettings } = await import('./yaml.ts');
-  const settings = parseYamlSettings(file, text).filter(validateSetting);
+  const all = parseYamlSettings(file, text, KNOWN_KEYS);
+  const settings = all.filter(validateSetting);
+  const users = selectSection('basic_auth_users.', settings);
+  const emptySection = all.find(({ key }) => key === 'basic_auth_users');
+  // The file can be cut off, or the users be commented out by mistake.
+  if (emptySection && users.size === 0)
+    throw emptySection.error('there is no user. Write NAME: HASH below it, indented');
   return {
     tls: await readTlsConfig(file, selectSection('tls_server_config.', settings)),
-    users: readUsers(selectSection('basic_auth_users.', settings)),
+    users: readUsers(users),
     headers: readHeaders(selectSection('http_server_config.headers.', settings)),
     rateLimit: readRateLimit(selectSection('rate_limit.', settings)),
     restrictions: settings
@@ -96,8 +105,8 @@ function explainUnsupportedKey(key: string, value: YamlSetting['value']): string
   if (/basic_?auth|user|password/i.test(key) || /\$2[aby]\$/.test(`${value}`))
     return 'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
   if (key.includes(':')) return 'write a space after the colon';
-  const full = SUPPORTED_KEYS.find((name) => name.endsWith(`.${key}`));
-  if (full) return `indent it below ${full.replace(/\..*/, '')}`;
+  const full = KNOWN_KEYS.find((name) => name.endsWith(`.${key}`));
+  if (full) return `indent ${key} below ${full.replace(/\..*/, '')}`;
   return `unknown setting. Use one of ${SUPPORTED_KEYS.join(', ')}`;
 }
 
@@ -166,12 +175,22 @@ function readRateLimit(
   return intervalMs > 0 ? { intervalMs, burst: Number(burst?.value ?? 0) } : undefined;
 }
 
+/** Whether a client needs neither a password nor a certificate from the client CA. */
+export const admitsEveryone = ({ tls, users }: WebConfig): boolean =>
+  users.size === 0 && !requiresVerifiedClient(tls?.clientPolicy);
+
 /** Describes the protocol and the required credentials, such as "HTTPS, with a password". */
-export function describeTlsAndAuthentication({ tls, users }: WebConfig): string {
+export function describeTlsAndAuthentication({
+  tls,
+  users,
+  isClosed,
+}: WebConfig): string {
+  const protocol = tls ? 'HTTPS' : 'HTTP';
+  if (isClosed) return `${protocol}, refusing every request with status 503`;
   const credentials = [
     users.size > 0 && 'a password',
     requiresVerifiedClient(tls?.clientPolicy) && 'a client certificate',
   ];
   const access = credentials.filter(Boolean).join(' and ');
-  return `${tls ? 'HTTPS' : 'HTTP'}, ${access ? `with ${access}` : 'without authentication'}`;
+  return `${protocol}, ${access ? `with ${access}` : 'without authentication'}`;
 }

@@ -14,7 +14,6 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { ConfigError } from './config-error.ts';
-import { redactKey } from './redact.ts';
 import { explainSyntaxError, findEnclosingKeys } from './yaml-syntax.ts';
 
 // The YAML library needs 7 MB of memory, so this module is imported only if there is a file.
@@ -42,29 +41,43 @@ export interface YamlSetting {
    */
   readonly value: string | readonly string[] | undefined;
   /**
-   * Creates the error for an invalid value. It names the file, the line and the key. The remedy
-   * may quote a value of web.yml only through redact.ts.
+   * Creates the error for an invalid value. It names the file, the line and the known part of
+   * the key. The remedy must not quote a value of web.yml.
    */
   error(remedy: string): ConfigError;
 }
 
 /** Reads the settings of a YAML file, in file order. Throws a ConfigError if it is invalid. */
-export const readYamlSettings = async (file: string): Promise<YamlSetting[]> =>
-  parseYamlSettings(file, await readYamlText(file));
+export const readYamlSettings = async (
+  file: string,
+  knownKeys: readonly string[],
+): Promise<YamlSetting[]> =>
+  parseYamlSettings(file, await readYamlText(file), knownKeys);
 
-/** Parses the result of `readYamlText()`. Throws a ConfigError if it is invalid. */
-export function parseYamlSettings(file: string, text: string): YamlSetting[] {
+/**
+ * Parses the result of `readYamlText()`. Throws a ConfigError if it is invalid. An error repeats
+ * only `knownKeys` and their sections, and any key below `SECTION.*`.
+ */
+export function parseYamlSettings(
+  file: string,
+  text: string,
+  knownKeys: readonly string[],
+): YamlSetting[] {
+  const createError: ErrorFactory = ({ names, line }, remedy) => {
+    const key = findKnownPart(names.join('.'), knownKeys);
+    return new ConfigError(`${file}:${line}: ${key && `${key}: `}${remedy}`);
+  };
   rejectDeepNesting(text, file);
   const lines = new LineCounter();
   const document = parseWithoutStackTraces(text, lines);
-  rejectSyntaxErrors(document, text, file, lines);
+  rejectSyntaxErrors(document, text, createError, lines);
   const { contents } = document;
   // An empty document that starts with `---` has a null scalar as its contents.
   if (contents === null || (isScalar(contents) && contents.value === null)) return [];
   if (!isMap(contents)) throw new ConfigError(`${file}:1: write "key: value" lines`);
   // Ansible writes `{}` if there are no settings.
   if (contents.items.length === 0) return [];
-  const visitor = new SettingsVisitor(file, lines);
+  const visitor = new SettingsVisitor(createError, lines);
   visitor.visit(contents, { names: [], line: 1 });
   return visitor.settings;
 }
@@ -104,14 +117,14 @@ function rejectDeepNesting(text: string, file: string): void {
 function rejectSyntaxErrors(
   { errors: [error], contents }: Document,
   text: string,
-  file: string,
+  createError: ErrorFactory,
   lines: LineCounter,
 ): void {
   if (error === undefined) return;
   const { line } = lines.linePos(error.pos[0]);
   const source = text.split('\n')[line - 1] ?? '';
   const names = findEnclosingKeys(contents, error.pos[0]);
-  throw createError(file, { names, line }, explainSyntaxError(error, source));
+  throw createError({ names, line }, explainSyntaxError(error, source));
 }
 
 /** The nested keys and the line number of a value. */
@@ -120,13 +133,21 @@ interface Location {
   readonly line: number;
 }
 
-function createError(
-  file: string,
-  { names, line }: Location,
-  remedy: string,
-): ConfigError {
-  const key = redactKey(names);
-  return new ConfigError(`${file}:${line}: ${key && `${key}: `}${remedy}`);
+type ErrorFactory = (location: Location, remedy: string) => ConfigError;
+
+/**
+ * Returns the known sections and key with which a key starts. A typo can turn a password, a hash or
+ * a private key into the rest, and errors end up in the journal and in bug reports.
+ */
+function findKnownPart(key: string, knownKeys: readonly string[]): string {
+  if (knownKeys.includes(`${key.split('.', 1)}.*`)) return key;
+  let known = '';
+  for (const name of key.split('.')) {
+    const next = known ? `${known}.${name}` : name;
+    if (!knownKeys.some((each) => `${each}.`.startsWith(`${next}.`))) break;
+    known = next;
+  }
+  return known;
 }
 
 /** Flattens a YAML document into a list of settings. */
@@ -138,11 +159,11 @@ class SettingsVisitor {
     string,
     { line: number; texts: readonly string[] }
   >();
-  readonly #file: string;
+  readonly #error: ErrorFactory;
   readonly #lines: LineCounter;
 
-  constructor(file: string, lines: LineCounter) {
-    this.#file = file;
+  constructor(createError: ErrorFactory, lines: LineCounter) {
+    this.#error = createError;
     this.#lines = lines;
   }
 
@@ -198,10 +219,6 @@ class SettingsVisitor {
   #findLine(key: unknown): number | undefined {
     if (!isScalar(key) || !key.range) return undefined;
     return this.#lines.linePos(key.range[0]).line;
-  }
-
-  #error(location: Location, remedy: string): ConfigError {
-    return createError(this.#file, location, remedy);
   }
 }
 

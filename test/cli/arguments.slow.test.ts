@@ -288,7 +288,7 @@ test('passwords are refused at startup if libcrypt lacks bcrypt', () => {
       status: 2,
       stdout: '',
       stderr: expect.stringMatching(
-        /^corosync-exporter: web.yml:2: basic_auth_users.\*{3}: .* Install libcrypt1 .*\n$/,
+        /^corosync-exporter: web.yml:2: basic_auth_users: .* Install libcrypt1 .*\n$/,
       ),
     },
   );

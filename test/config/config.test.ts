@@ -131,10 +131,10 @@ describe('exporter.yml', () => {
 
 test.each([
   ['cpg:\n  join: maybe', 'bad.yml:2: cpg.join: write true or false, not "maybe"'],
-  ['speed: 5', /^bad.yml:1: speed: unknown setting. Use one of web.listen-address, /],
+  ['speed: 5', /^bad.yml:1: unknown setting. Use one of web.listen-address, /],
   [
     'dispatch:\ninterval: 5s',
-    'bad.yml:2: interval: indent it below its section, or write dispatch.interval',
+    'bad.yml:2: indent it below its section, or write dispatch.interval',
   ],
   ['dispatch: 5s', 'bad.yml:1: dispatch: indent the settings below it'],
   [
@@ -143,7 +143,7 @@ test.each([
   ],
   [
     'collector:\n  stats: {3}',
-    'bad.yml:2: collector.stats.3: collector.stats takes one value. Put it in quotes',
+    'bad.yml:2: collector.stats: collector.stats takes one value. Put it in quotes',
   ],
   [
     'cpg:\n  join: true\n  join: false',
@@ -163,17 +163,14 @@ test.each([
     'web:\n  listen-address: [::1]:15405',
     /^bad.yml:2: web: not valid YAML: .* Put the value in quotes$/,
   ],
-  [
-    "web.config.file: ''",
-    /^bad.yml:1: web.config.file: write the path of a file, not ""$/,
-  ],
+  ["web.config.file: ''", /^bad.yml:1: web.config.file: write the path of a file$/],
   [
     'web:\n  config.file: gone.yml',
-    /^bad.yml:2: web.config.file: there is no file .*\/gone.yml\. Write the path of a file, not "gone.yml"$/,
+    /^bad.yml:2: web.config.file: there is no such file\. Write the path of a file$/,
   ],
   [
     'problems:\n  db is starting: 20m',
-    /^bad.yml:2: problems.db .*: unknown setting. Write checks:/,
+    /^bad.yml:2: problems: unknown setting. Write checks:/,
   ],
   [
     'checks:\n  PacemakerResourceStarting db: 20 minutes',

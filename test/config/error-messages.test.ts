@@ -21,16 +21,17 @@ test.each([
   ['log.level: "info"# quiet', 'Write a space before the #'],
   ['log.level: info\nmetrics-only', 'A key has no value'],
   ['web:\n  listen address: :9100', 'Write web.listen-address'],
-  ['web.listenIP: 192.0.2.1', 'web.listenIP: unknown setting'],
-  ['web.config.file: webTLS.yml', `no file ${tempDir}/webTLS.yml`],
-  ['web.config.file: /ect/PVE01a.yaml', 'no file /ect/PVE01a.yaml'],
+  ['web.listenIP: 192.0.2.1', ':1: web: unknown setting'],
+  ['web.config.file: webTLS.yml', ':1: web.config.file: there is no such file'],
 ])('the error about %j names the mistake', async (text, part) => {
   expect(await readError(text)).toContain(part);
 });
 
-test('the error about a check outside its section names the check', async () => {
+test('the error about a check outside its section says where it belongs', async () => {
   for (const id of new Set(allChecks.map(({ id }) => id)))
-    expect(await readError(`${id}: 1h`)).toContain(`${id}: unknown setting`);
+    expect(await readError(`${id}: 1h`)).toContain(
+      ':1: indent a check below "checks:"',
+    );
 });
 
 test.each([

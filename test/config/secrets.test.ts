@@ -1,10 +1,9 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, asyncProperty } from 'fast-check';
 import { expect, test } from 'vitest';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
-import { redactText } from '../../exporter/config/redact.ts';
 import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -43,33 +42,35 @@ const withCertFile = (path: string): string =>
   `tls_server_config:\n  key_file: key\n  cert_file: ${path}`;
 
 test.each([
-  ['basic_auth_users: {me:password}', ':1: basic_auth_users.***: write a bcrypt'],
-  ['basic_auth_users: {password: me}', ':1: basic_auth_users.***: write a bcrypt'],
-  ['users: {me password}', ':1: users.me ***: write "basic_auth_users:"'],
-  ['basic_auth_users:\n  me: |password', ':2: basic_auth_users.***: not valid YAML'],
-  ['rate_limit: {}\npassword\n', ':2: not valid YAML'],
-  ['tls_server_config:\n  key: | text', ':2: tls_server_config.key: not valid YAML'],
-  ['tls_server_config: {key:text}', ':1: tls_server_config.key:***: write a space'],
-  ['tls_server_config:\n  cert_fiel: a', ':2: tls_server_config.cert_fiel: unknown'],
-  ['TLS-Server-Config:\n  certFile: a', ':2: TLS-Server-Config.certFile: unknown'],
-  [withCertFile('/ect/node1/rootCA.pem'), ': /ect/node1/rootCA.pem cannot be read'],
+  ['basic_auth_users: {me:Pumpkin}', ':1: basic_auth_users: write a bcrypt'],
+  ['basic_auth_users: {Pumpkin: me}', ':1: basic_auth_users: write a bcrypt'],
+  ['users: {me Pumpkin}', ':1: write "basic_auth_users:"'],
+  ['basic_auth_users:\n  Pumpkin: |Pumpkin', ':2: basic_auth_users: not valid YAML'],
+  ['rate_limit: {}\nPumpkin\n', ':2: not valid YAML'],
+  ['Pumpkin: prometheus', ':1: unknown setting'],
+  ['Pumpkin: 1\nPumpkin: 2', ':2: appears twice'],
+  ['tls_server_config:\n  key: | Pumpkin', ':2: tls_server_config.key: not valid YAML'],
+  ['tls_server_config: {key:Pumpkin}', ':1: tls_server_config: write a space'],
+  ['tls_server_config:\n  Pumpkin: a', ':2: tls_server_config: unknown'],
   [
-    withCertFile('/ect/PVE01a/MyCert+2.pem'),
-    ': /ect/PVE01a/MyCert+2.pem cannot be read',
+    'http_server_config.headers.Pumpkin: ä€',
+    ':1: http_server_config.headers: write a valid',
   ],
-  [withCertFile('/ect/PVE01a/cert'), 'cert_file: *** cannot be read'],
-  [withCertFile('$HOME/größe.pem'), `: ${tempDir}/$HOME/größe.pem cannot be read`],
-  [withCertFile('a xYz/b.pem'), `: ${tempDir}/a xYz/b.pem cannot be read`],
-  [withCertFile('a.pem\n    me:password'), `: ${tempDir}/a.pem *** cannot be read`],
-])('an error repeats names and paths, but no password: %j', async (text, part) => {
-  mkdirSync(join(tempDir, 'a xYz'), { recursive: true });
-  writeFileSync(file, text);
-  const { message } = await ReloadingWebConfig.open(file).catch((error) => error);
-  expect(message).toContain(part);
-  expect(message).not.toContain('password');
-});
-
-test.each(['TLS_RSA_WITH_3DES_EDE_CBC_SHA', 'CurveP224', 'X25519Kyber768Draft00'])(
-  'an error can name the unsupported choice %s',
-  (name) => expect(redactText(name)).toBe(name),
+  [withCertFile('Pumpkin'), ':3: tls_server_config.cert_file: the file cannot be read'],
+  [
+    `${withCertFile('a')}\n  min_version: Pumpkin`,
+    'min_version: the value is not supported',
+  ],
+  [
+    `${withCertFile('a')}\n  curve_preferences: [X25519, Pumpkin]`,
+    'entry 2 is not supported',
+  ],
+])(
+  'an error has the line and the known key, and no other text of the file: %j',
+  async (text, part) => {
+    writeFileSync(file, text);
+    const { message } = await ReloadingWebConfig.open(file).catch((error) => error);
+    expect(message).toContain(part);
+    expect(message).not.toContain('Pumpkin');
+  },
 );

@@ -36,7 +36,7 @@ const mutualTls = `${tls}  client_ca_file: ca.pem\n  client_auth_type: RequireAn
 test('empty sections and values are ignored', async () => {
   const file = join(tempDir, 'web.yml');
   const empty =
-    'tls_server_config:\nbasic_auth_users: {}\nhttp_server_config:\n  http2: false\n  headers:\nrate_limit:\n';
+    'tls_server_config:\nhttp_server_config:\n  http2: false\n  headers:\nrate_limit:\n';
   for (const text of [
     '',
     empty,
@@ -76,6 +76,8 @@ test.each([
     /^:3: tls_server_config.key_file: write a path. For the PEM text itself, use tls_server_config.key$/,
   ],
   ['rate_limit:\n  interval: 5', /^:2: rate_limit.interval: write a duration/],
+  ['basic_auth_users:\n', /^:1: basic_auth_users: there is no user/],
+  [`${tls}basic_auth_users: {}`, /^:4: basic_auth_users: there is no user/],
   ['http_server_config.headers.Content-Encoding: br', /sets this header itself/],
   ['http_server_config.headers.X-Frame-Options: never', /write deny or sameorigin/],
   ['http_server_config.headers.X-Content-Type-Options: 1', /write nosniff/],
@@ -89,27 +91,27 @@ test.each([
   [`${tls}  min_version: TLS13\n  max_version: TLS12`, /^:5: .*write TLS13/],
   [
     mutualTls.replace('_file: ca.pem', ': "-----BEGIN CERTIFICATE-----\\nMIID"'),
-    /^:4: .*client_ca: a certificate in the text is damaged or incomplete/,
+    /^:4: .*client_ca: a certificate is damaged or incomplete/,
   ],
   [tls.replace('key_file', 'key'), /^:3: .*use tls_server_config.key_file$/],
   [
     'http_server_config:\n  headers:\n    X Frame: deny',
-    ':3: http_server_config.headers.X ***: write a valid HTTP header, in ASCII',
+    ':3: http_server_config.headers: write a valid HTTP header, in ASCII',
   ],
   ['basic_auth_users:\n  me:secret', `:1: basic_auth_users: ${addUsers}`],
-  [`basic_auth_users:\nme: ${hash}`, `:2: me: ${addUsers}`],
-  [`basic_auth:\n  username: me`, `:2: basic_auth.username: ${addUsers}`],
+  [`basic_auth_users:\nme: ${hash}`, `:2: ${addUsers}`],
+  [`basic_auth:\n  username: me`, `:2: ${addUsers}`],
   [
     'tls_server_config:\ncert_file: server.pem',
-    ':2: cert_file: indent it below tls_server_config',
+    ':2: indent cert_file below tls_server_config',
   ],
   [
     'tls_config:\n  ca: ca.pem',
-    /^:2: tls_config.ca: unknown setting. Use one of tls_server_config.cert_file, /,
+    /^:2: unknown setting. Use one of tls_server_config.cert_file, /,
   ],
   [
     'basic_auth_users:\n  me: secret',
-    ':2: basic_auth_users.***: write a bcrypt hash, as htpasswd -nB prints it',
+    ':2: basic_auth_users: write a bcrypt hash, as htpasswd -nB prints it',
   ],
   [
     'tls_server_config:\n  cert_file: server.pem',
@@ -117,7 +119,7 @@ test.each([
   ],
   [
     `${tls}  client_auth_type: Require`,
-    /^:4: .*client_auth_type: "Require" is not supported. Write one of RequireAndVerify/,
+    /^:4: .*client_auth_type: the value is not supported. Write one of RequireAndVerify/,
   ],
   [
     `${tls}  client_ca_file: ca.pem`,
@@ -125,11 +127,11 @@ test.each([
   ],
   [
     `${tls}  cipher_suites: [RC4]`,
-    /^:4: .*cipher_suites: "RC4" is not supported. Write one of TLS_/,
+    /^:4: .*cipher_suites: entry 1 is not supported. Write one of TLS_/,
   ],
   [
     `${tls}  max_version: TLS11`,
-    ':4: tls_server_config.max_version: "TLS11" is not supported. Write one of TLS12, TLS13',
+    ':4: tls_server_config.max_version: the value is not supported. Write one of TLS12, TLS13',
   ],
   [
     'tls_server_config:\n  min_version: TLS13',
@@ -137,15 +139,15 @@ test.each([
   ],
   [
     'basic_auth_users:\n  me:',
-    ':2: basic_auth_users.***: write a bcrypt hash, as htpasswd -nB prints it',
+    ':2: basic_auth_users: write a bcrypt hash, as htpasswd -nB prints it',
   ],
   [
     tls.replace('.pem', '.KEY').replace('.key', '.pem').replace('.KEY', '.key'),
-    `:2: tls_server_config.cert_file: write a PEM file with a CERTIFICATE. ${tempDir}/server.key has none`,
+    `:2: tls_server_config.cert_file: write the path of a PEM file with a CERTIFICATE`,
   ],
   [
     tls.replace('server.key', 'ca.pem'),
-    `:3: tls_server_config.key_file: write a PEM file with a PRIVATE KEY. ${tempDir}/ca.pem has none`,
+    `:3: tls_server_config.key_file: write the path of a PEM file with a PRIVATE KEY`,
   ],
   [
     tls.replace('server.key', 'client.key'),
@@ -153,7 +155,7 @@ test.each([
   ],
   [
     tls.replace('server.key', 'no.key'),
-    `:3: tls_server_config.key_file: ${tempDir}/no.key cannot be read (ENOENT). Check the path and the permissions`,
+    `:3: tls_server_config.key_file: the file cannot be read (ENOENT). Check the path and the permissions`,
   ],
 ])(
   'an error in the web configuration names the line and the remedy: %j',
@@ -185,12 +187,15 @@ test.each([
   ['has lost its last dash', ca.replace(/-\n$/, '\n')],
   ['has a character that is not Base64', ca.replace('\nMII', '\nM-I')],
   ['has no line break before the next', `${ca.trim()}${ca}`],
-])('a CA in a bundle that %s is an error that names the file', async (_, damaged) => {
-  for (const bundle of [damaged + ca, ca + damaged + ca, ca + damaged])
-    await expect(readWithBundle(bundle)).rejects.toThrow(
-      `:4: tls_server_config.client_ca_file: a certificate in ${tempDir}/bundle.pem is damaged or incomplete`,
-    );
-});
+])(
+  'a CA in a bundle that %s is an error that names the setting',
+  async (_, damaged) => {
+    for (const bundle of [damaged + ca, ca + damaged + ca, ca + damaged])
+      await expect(readWithBundle(bundle)).rejects.toThrow(
+        `:4: tls_server_config.client_ca_file: a certificate is damaged or incomplete`,
+      );
+  },
+);
 
 test('a bundle of files with byte order marks is read like one without them', async () => {
   const { tls: expected } = await readWithBundle(ca + ca);

@@ -82,7 +82,6 @@ const SETTINGS = '# für secret\npacemaker.attributes: ^#health # secret\n';
 test.each([
   ['UTF-8', Buffer.from(`\uFEFF${SETTINGS}`)],
   ['Latin-1', Buffer.from(SETTINGS, 'latin1')],
-  ['UTF-16', Buffer.from(`\uFEFF${SETTINGS}`, 'utf16le')],
 ])('a report has exporter.yml without its comments, in %s', (_, content) => {
   const report = createReport({ 'etc/exporter.yml': content });
   expect(listFilesWith('attributes: ^#health', report)).toEqual(['exporter.yml']);
@@ -91,6 +90,6 @@ test.each([
 
 test('a report has only the error of an exporter.yml with the settings of web.yml', () => {
   const report = createReport({ 'etc/exporter.yml': 'basic_auth_users: {me: secret}' });
-  expect(report['errors.txt']).toContain('exporter.yml:1: basic_auth_users');
+  expect(report['errors.txt']).toContain('exporter.yml:1: unknown setting');
   expect(listFilesWith('secret', report)).toEqual([]);
 });

@@ -41,7 +41,7 @@ const listWarnings = (): unknown[] =>
 
 beforeEach(() => {
   cpSync(new URL('certificates', import.meta.url), tempDir, { recursive: true });
-  for (const level of ['info', 'warn'] as const)
+  for (const level of ['info', 'warn', 'error'] as const)
     vi.spyOn(log, level).mockReturnValue().mockClear();
 });
 
@@ -194,11 +194,7 @@ test.each([
 test.each([
   ['empty', () => write(''), /tls_server_config.cert_file is missing/],
   ['without its users', () => write(TLS), /basic_auth_users is missing/],
-  [
-    'invalid',
-    () => write(`${TLS}${USERS}  bob: secret`),
-    /:6: basic_auth_users.\*{3}: /,
-  ],
+  ['invalid', () => write(`${TLS}${USERS}  bob: secret`), /:6: basic_auth_users: /],
   ['deleted', () => rmSync(FILE), /cannot be read \(ENOENT\)/],
 ])(
   'a file that is %s changes nothing, is logged once, and fails doctor',
@@ -243,15 +239,59 @@ test('an edit takes effect when the file that it names appears', async () => {
   await serve(TLS);
   const { ask } = createClient(undefined);
   write(trust('later'));
-  expect(await ask()).toBe('200 new');
+  expect(await ask()).toBe('503 new');
   writeFileSync(join(tempDir, 'later.pem'), read('ca.pem'));
   await expect.poll(ask, { timeout: 20_000 }).toBe('refused');
 });
 
+async function askOverHttp(credentials?: string, path = '/-/healthy'): Promise<number> {
+  const headers = credentials ? { Authorization: `Basic ${btoa(credentials)}` } : {};
+  return (await fetch(`http://127.0.0.1:${port}${path}`, { headers })).status;
+}
+
+test('users apply at once and can change, while TLS waits for a restart', async () => {
+  const web = await serve('');
+  write(TLS + USERS);
+  expect([await askOverHttp(), await askOverHttp('ann:secret')]).toEqual([401, 200]);
+  expect(web.status.error).toContain('restart the exporter to turn on TLS');
+  write(trust('ca') + USERS.replace('ann', 'bob'));
+  expect([await askOverHttp('ann:secret'), await askOverHttp('bob:secret')]).toEqual([
+    401, 200,
+  ]);
+  for (const text of ['', TLS, 'basic_auth_users:']) {
+    write(text);
+    expect([await askOverHttp(), await askOverHttp('bob:secret')]).toEqual([401, 200]);
+  }
+});
+
+test.each([
+  ['has a typo', () => write(USERS.replace('ann: ', 'ann:')), /:1: basic_auth_users/],
+  ['has no user below the key', () => write('basic_auth_users:\n'), /there is no user/],
+  ['requires client certificates', () => write(trust('ca')), /restart the exporter/],
+  ['is deleted', () => rmSync(FILE), /cannot be read/],
+])(
+  'an open port answers 503 while the file %s, and logs why',
+  async (_, change, error) => {
+    const web = await serve('');
+    change();
+    for (const path of ['/', '/metrics', '/-/healthy', '/api/v1/history'])
+      expect(await askOverHttp(undefined, path)).toBe(503);
+    expect(vi.mocked(log.error).mock.calls).toEqual([
+      [
+        expect.stringContaining('refusing every request'),
+        { error: expect.stringMatching(error) },
+      ],
+    ]);
+    expect((await checkWebServer(FILE, web.status))[0]?.text).toContain('status 503');
+    write('');
+    expect(await askOverHttp()).toBe(200);
+  },
+);
+
 test('doctor confirms no protection that the running exporter lacks', async () => {
   const web = await serve('');
   const { status: withoutFile } = await ReloadingWebConfig.open(undefined);
-  write(TLS + USERS);
+  write(TLS);
   await web.refresh();
   const failure = { level: 'FAIL', text: 'Web server: HTTP, without authentication' };
   expect(await checkWebServer(FILE, web.status)).toMatchObject([failure]);
