@@ -165,9 +165,17 @@ export async function testImage(): Promise<void> {
       () =>
         assertMatch(mayReboot(), /^Not checked: .*unapplied changes in corosync.conf/m),
     );
+    const readHistoryHeader = () =>
+      /"since":\d+/.exec(runInContainer('cat /var/lib/corosync-exporter/story'))?.[0];
+    await step('the container writes its history', () => !!readHistoryHeader());
+    const header = readHistoryHeader();
     await testServing(lab, withoutConfig);
 
     const exporter = start(flags);
+    await step(
+      'a new container continues the history',
+      () => readHistoryHeader() === header,
+    );
     await step(
       'the container can neither read the key nor change the directory',
       () => {
