@@ -17,8 +17,8 @@
 #  telemetry-path: /metrics
 # Example: a file with TLS settings and passwords. See "Security" in the documentation.
 #  config.file: /etc/corosync-exporter/web.yml
-# With false, /api/v1/may-reboot refuses every request, and only the command may-reboot can acquire the reboot lock.
-#  reboot-lock: true
+# With true, a POST to /api/v1/may-reboot can acquire the reboot lock. The command may-reboot always can.
+#  reboot-lock: false
 
 #dispatch:
 # Pause after each batch of Corosync events, to limit CPU usage.
@@ -39,6 +39,8 @@
 #pacemaker:
 # Example: also expose the matching node attributes. "crm_mon --one-shot --show-node-attributes" lists them.
 #  attributes: ^hana_.*_sync_state
+# With true, a failure has the resource agent's message, also in the metrics and alerts. Some agents print passwords.
+#  exit-reasons: false
 
 #log:
 # debug, info, warn or error

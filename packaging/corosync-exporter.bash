@@ -24,7 +24,7 @@ _corosync_exporter() {
     --log.level) mapfile -t COMPREPLY < <(compgen -W 'debug info warn error' -- "$current"); return 0 ;;
     --log.format) mapfile -t COMPREPLY < <(compgen -W 'logfmt json' -- "$current"); return 0 ;;
     --since) mapfile -t COMPREPLY < <(compgen -W '1h 24h 7d' -- "$current"); return 0 ;;
-    --web.reboot-lock | --cpg.join | --metrics-only | --ha-cluster-metrics | --collector.pacemaker | --collector.proxmox | --collector.drbd)
+    --web.reboot-lock | --cpg.join | --metrics-only | --ha-cluster-metrics | --collector.pacemaker | --collector.proxmox | --collector.drbd | --pacemaker.exit-reasons)
       if [[ $has_equals ]]; then
         mapfile -t COMPREPLY < <(compgen -W 'true false' -- "$current")
         return 0
@@ -38,7 +38,7 @@ _corosync_exporter() {
     esac
   done
   case ${command:-serve} in
-    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --no-web.reboot-lock --dispatch.interval --cpg.join --no-cpg.join --metrics-only --no-metrics-only --ha-cluster-metrics --no-ha-cluster-metrics --usually-off --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --log.level --log.format' ;;
+    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --no-web.reboot-lock --dispatch.interval --cpg.join --no-cpg.join --metrics-only --no-metrics-only --ha-cluster-metrics --no-ha-cluster-metrics --usually-off --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --pacemaker.exit-reasons --no-pacemaker.exit-reasons --log.level --log.format' ;;
     status) flags='--all --json --config.file --demo --help' ;;
     history) flags='--since --json --config.file --demo --help' ;;
     check) flags='--now --json --config.file --demo --help' ;;

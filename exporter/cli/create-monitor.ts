@@ -20,6 +20,7 @@ export async function createClusterMonitor(
     dispatchIntervalMs: config['dispatch.interval'],
     joinsGroups: config['cpg.join'],
     statsPattern: config['collector.stats'],
+    showsExitReasons: config['pacemaker.exit-reasons'],
     settings: {
       overrides: config.overrides,
       selectsAttributes: config['pacemaker.attributes'] !== undefined,
@@ -41,6 +42,7 @@ export async function createClusterMonitor(
     readers: createComponentStatusReaders(
       {
         attributes: config['pacemaker.attributes'],
+        showsExitReasons: options.showsExitReasons,
         // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
         // status update is read, even between scrapes.
         onChange: () => monitor.readInBackground(),

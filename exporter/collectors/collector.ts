@@ -73,6 +73,8 @@ export interface RebootContribution<State> {
 export interface ComponentStatusReaderOptions {
   /** Selects Pacemaker's node attributes by name. */
   readonly attributes?: RegExp | undefined;
+  /** Whether a failure quotes the resource agent: `pacemaker.exit-reasons`. */
+  readonly showsExitReasons?: boolean | undefined;
   /** Called when the component has new data that should be read before the next scrape. */
   readonly onChange?: () => void;
 }

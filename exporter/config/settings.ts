@@ -35,6 +35,7 @@ export interface SettingValues {
   readonly 'collector.drbd': boolean;
   readonly 'collector.stats': RegExp | undefined;
   readonly 'pacemaker.attributes': RegExp | undefined;
+  readonly 'pacemaker.exit-reasons': boolean;
   readonly 'log.level': LogLevel;
   readonly 'log.format': LogFormat;
 }
@@ -139,6 +140,11 @@ export const settings: {
     placeholder: 'REGEX',
     help: 'Also expose the matching Pacemaker attributes, such as ^hana_.*_sync_state',
     parse: parseRegExp,
+  },
+  'pacemaker.exit-reasons': {
+    default: 'false',
+    help: "Add the resource agent's message to a failure. It can contain a password",
+    parse: parseBoolean,
   },
   'log.level': {
     default: 'info',

@@ -4,6 +4,7 @@ import type { LocalCorosyncSnapshot } from '../corosync/local-snapshot.ts';
 import type { CorosyncChangeListener } from '../corosync/snapshot-reader-options.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { ClusterEvent, QuorumPeriodsByEvent } from '../model/event.ts';
+import { removeExitReason } from '../model/exit-reason.ts';
 import type { Node } from '../model/node.ts';
 import type { RebootLockState } from '../model/peers.ts';
 import type { Alert } from '../model/problem.ts';
@@ -18,7 +19,7 @@ import {
   type SharedHistory,
 } from '../model/shared-history.ts';
 import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
-import { memoizeLast } from '../util/memoize.ts';
+import { memoizeByObjectIdentity, memoizeLast } from '../util/memoize.ts';
 import { EventHistory, type EventHistoryOptions } from './history.ts';
 import { measureQuorumPeriods } from './incidents/quorum-periods.ts';
 import { CleanShutdownDetector } from './recording/clean-shutdown.ts';
@@ -31,6 +32,8 @@ export interface HistoryRecorderOptions extends EventHistoryOptions {
   readonly files: CorosyncFileAccess;
   /** Whether the exporter is in the CPG group of its peers. */
   readonly joinsGroups: boolean;
+  /** Without this, no exit reason is taken from a peer, and none that is stored is passed on. */
+  readonly showsExitReasons?: boolean | undefined;
   readonly readShutdownCount: () => Promise<number | undefined>;
   readonly getRebootLock: () => RebootLockState;
   readonly onError: (error: unknown) => void;
@@ -52,6 +55,18 @@ interface EvaluatedState extends CorosyncState {
   readonly manager: ResourceManagerState;
 }
 
+// The results keep their identity, by which their users recognize that nothing has changed.
+const filterEvent = memoizeByObjectIdentity(removeExitReason<ClusterEvent>);
+const filterEvents = memoizeByObjectIdentity((events: readonly ClusterEvent[]) =>
+  events.map((event) => (event.kind === 'failed' ? filterEvent(event) : event)),
+);
+const filterHistory = memoizeByObjectIdentity(
+  (history: SharedHistory): SharedHistory => ({
+    ...history,
+    events: filterEvents(history.events),
+  }),
+);
+
 /**
  * The monitor's interface to the event history, with one method for each stage of a read. No
  * method throws, so the cluster is still monitored if the history fails.
@@ -66,6 +81,7 @@ export class HistoryRecorder {
   readonly #exits: CorosyncExitDetector;
   readonly #corosyncChanges = new CorosyncChangeDetector();
   readonly #joinsGroups: boolean;
+  readonly #showsExitReasons: boolean;
   readonly #deferQuorumPeriods: (
     timeline: readonly ClusterEvent[],
   ) => () => QuorumPeriodsByEvent;
@@ -78,6 +94,7 @@ export class HistoryRecorder {
     this.#store = store;
     this.#guard = guard;
     this.#joinsGroups = options.joinsGroups;
+    this.#showsExitReasons = options.showsExitReasons ?? false;
     // The timeline is a new array whenever the records have changed.
     this.#deferQuorumPeriods = memoizeLast((timeline: readonly ClusterEvent[]) => {
       const { records } = store;
@@ -104,7 +121,8 @@ export class HistoryRecorder {
 
   /** All retained events, newest first. */
   get events(): readonly ClusterEvent[] {
-    return this.#guard.run('timeline', () => this.#history.timeline) ?? [];
+    const events = this.#guard.run('timeline', () => this.#history.timeline) ?? [];
+    return this.#showsExitReasons ? events : filterEvents(events);
   }
 
   /** The events, and a function that measures their losses of quorum when a page needs them. */
@@ -231,16 +249,18 @@ export class HistoryRecorder {
     readonly shared: SharedHistory;
     readonly clockLeads: Readonly<Record<number, number>> | undefined;
   } {
+    const filter = (history: SharedHistory): SharedHistory =>
+      this.#showsExitReasons ? history : filterHistory(history);
     const shared = this.#guard.run('exchange', () => {
       for (const [nodeId, each] of clocks)
         this.#history.receiveClocks(nodeId, each, now);
       for (const [nodeId, history] of messages)
-        this.#history.receive(nodeId, history, now);
+        this.#history.receive(nodeId, filter(history), now);
       this.#history.reportDerivedEvents();
       return this.#history.getSharedHistory();
     });
     return {
-      shared: shared ?? NO_SHARED_HISTORY,
+      shared: filter(shared ?? NO_SHARED_HISTORY),
       clockLeads: this.#history.clockLeads,
     };
   }

@@ -24,6 +24,8 @@ export interface MonitorPartsOptions {
   readonly joinsGroups: boolean;
   /** Selects additional keys of Corosync's stats map: `collector.stats`. */
   readonly statsPattern?: RegExp | undefined;
+  /** Whether exit reasons from the peers and the history file are shown: `pacemaker.exit-reasons`. */
+  readonly showsExitReasons?: boolean | undefined;
   /** The cluster is the simulated one of `--demo`. */
   readonly simulated?: boolean;
   /** The readers of the components other than Corosync. */
@@ -56,7 +58,7 @@ export function createMonitorParts(
   errorLog: CollectorErrorLog,
   startRead: () => Promise<ClusterState>,
 ): MonitorParts {
-  const { joinsGroups } = options;
+  const { joinsGroups, showsExitReasons } = options;
   const corosyncGuard = new NamedStepExceptionGuard((error) =>
     errorLog.logFailure('corosync', error),
   );
@@ -92,6 +94,7 @@ export function createMonitorParts(
     store: options.historyStore,
     files: options.corosync,
     joinsGroups,
+    showsExitReasons,
     resolveNode,
     readShutdownCount: () => corosync.readShutdownCount(),
     getRebootLock: () => peers.getState(true),
@@ -104,6 +107,7 @@ export function createMonitorParts(
     resolveNode,
     judgeReboot: (id) => reboots.judge(id),
     lockStore: options.lockStore,
+    showsExitReasons,
   });
   const reboots = new RebootApprover({
     lock: peers.rebootLock,

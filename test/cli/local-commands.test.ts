@@ -17,10 +17,10 @@ import {
   buildResource,
 } from '../support/states.ts';
 
-/** Builds the view of node 1, in which web has failed on a node. Pacemaker has its own names. */
+/** Builds the view of node 1, in which web waits for a node to join. Pacemaker has its own names. */
 function buildFailureOn(node: string) {
   const web = buildResource('web', [], {
-    cause: { kind: 'failed', name: 'web', nodes: [node] },
+    cause: { kind: 'offline', nodes: [node], pendingNodes: [node] },
   });
   const nodes = [1, 2, 10].map((id) => buildPacemakerNode(id, { name: `pcmk${id}` }));
   const state = buildCluster({ pacemaker: buildPacemaker([web], { nodes }) });
@@ -46,19 +46,19 @@ function listOutputs(node: string): string[] {
 
 test('status, the page, check and doctor do not suggest ssh to their own node', () => {
   for (const output of listOutputs('pcmk1')) {
-    expect(output).toContain('journalctl -u pacemaker');
+    expect(output).toContain('systemctl status pacemaker');
     expect(output).not.toContain('ssh pcmk1 ');
   }
 });
 
 test('they keep ssh to another node, even if its name starts like the local one', () => {
   for (const output of listOutputs('pcmk10'))
-    expect(output).toContain('ssh pcmk10 journalctl -u pacemaker');
+    expect(output).toContain('ssh pcmk10 systemctl status pacemaker');
 });
 
 test('an alert keeps ssh, because its notification is read elsewhere', () => {
   expect(buildFailureOn('pcmk1').alerts.map(({ command }) => command)).toContainEqual(
-    expect.stringMatching(/^ssh pcmk1 journalctl/),
+    expect.stringMatching(/^ssh pcmk1 systemctl/),
   );
 });
 

@@ -140,8 +140,6 @@ test('fencing after a failed stop is listed with the failure and its reason', as
   await runOnNode2('crm_attribute --name stonith-enabled --update true');
   await expect
     .poll(readEventTitles)
-    .toMatch(
-      /mail failed on node3 stop: Timed Out\. Resource agent .* complete .* node[12] fenced node3/,
-    );
+    .toMatch(/mail failed on node3 stop: Timed Out;.* node[12] fenced node3/);
   expect(await readHistory(exporters[1])).toContain('mail failed on node3');
 });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { METHODS } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { StatusV1 } from '../../exporter/http/api/status-v1.ts';
+import type { StatusJsonV1 } from '../../exporter/http/api/status-v1.ts';
 import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { collectOutput } from '../lab/processes.ts';
@@ -23,7 +23,7 @@ const readJson = async (nodeid: number, path: string) =>
 
 /** Returns the lock, the alerts and the stored data of a node, without what only time changes. */
 async function readState(nodeid: number) {
-  const { rebootLock, checks }: StatusV1 = await readJson(nodeid, '/api/v1/status');
+  const { rebootLock, checks }: StatusJsonV1 = await readJson(nodeid, '/api/v1/status');
   const { stateDir } = lab.node(nodeid);
   const files = readdirSync(stateDir, { withFileTypes: true })
     // The alert timers are saved periodically. `checks` has their values.

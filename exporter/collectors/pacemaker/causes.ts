@@ -170,10 +170,15 @@ export interface ObstacleTextAndCommands {
 export const SEE_STALE_NODE =
   'crm_mon --one-shot   # then see PacemakerStaleNode in the alert reference';
 
+/** Prints the failed operations, each with the exit reason of its agent. */
+export const SHOW_FAILURES = 'crm_mon --one-shot --exclude=all --include=failures';
+
 const SHOW_STATUS = 'crm_mon --one-shot';
 const SHOW_ATTRIBUTES = 'crm_mon --one-shot --show-node-attributes';
 const SHOW_SCORES = 'crm_simulate --live-check --show-scores';
-const SHOW_LOG = 'journalctl -u pacemaker --since -1h';
+/** crm_mon omits a probe that returns "not installed". The codes 2 to 6 are the hard errors. */
+const SHOW_HARD_ERRORS =
+  "cibadmin --query --xpath '//lrm_rsc_op[@rc-code>1 and @rc-code<7]'";
 const UNKNOWN_EFFECTS = 'can stop, move or restart resources';
 
 /**
@@ -448,8 +453,8 @@ export function describeSingleObstacle(
 }
 
 /**
- * Describes a failed resource operation or remote node connection. The text quotes the
- * agent's exit reason, and the command shows the log or service status with more detail.
+ * Describes a failed resource operation or remote node connection. The command prints the agent's
+ * exit reason, which the text has only with `pacemaker.exit-reasons`.
  */
 function describeFailure(
   { name = '', detail = '', nodes = [], isRemoteConnection, onFail }: ResourceObstacle,
@@ -462,12 +467,11 @@ function describeFailure(
       firstStep: wrapCommandInSsh(name, 'systemctl status pacemaker_remote'),
     };
   }
-  const [node] = nodes;
   // Without fencing, Pacemaker treats `fence` as `stop`.
   const policy = onFail === 'fence' ? 'fence without fencing' : onFail;
   return {
     text: `${policy ? `on-fail=${policy} forbids a recovery after ` : ''}${name} ${verb} ${evidence}`,
-    firstStep: node === undefined ? SHOW_LOG : wrapCommandInSsh(node, SHOW_LOG),
+    firstStep: verb === 'failed' ? SHOW_FAILURES : SHOW_HARD_ERRORS,
   };
 }
 

@@ -23,12 +23,13 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
   metrics: pacemakerMetrics,
   checks: pacemakerChecks,
   checkInputs: pacemakerCheckInputs,
-  createReader: ({ attributes, onChange }) =>
+  createReader: ({ attributes, showsExitReasons, onChange }) =>
     new PacemakerStatusReader(
       createStatusFileReader(undefined, onChange),
       attributes,
       requestPacemakerStatusRefresh,
       createSettingsReportReader(),
+      showsExitReasons,
     ),
   detectComponent: (corosync) => detectDaemon(PACEMAKER_DAEMON_IDENTIFIERS, corosync),
   describeServices: (cluster) => ({

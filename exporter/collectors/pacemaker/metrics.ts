@@ -108,7 +108,7 @@ export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacema
     {
       name: 'pacemaker_resource_last_failure_timestamp_seconds',
       type: 'gauge',
-      help: "Unix time of the last failure of the resource on the node, in seconds, with the agent's exit reason.",
+      help: "Unix time of the last failure of the resource on the node, in seconds, with the operation and its result. pacemaker.exit-reasons adds the agent's message.",
       labelNames: ['resource', 'node', 'reason'],
       read: readOncePerStatus((state) => sampleLastEvents(state, ['failed'])),
     },

@@ -20,6 +20,7 @@ import {
 import { assignFailuresToOutages } from './outage-failures.ts';
 import { Cib } from './parse/cib.ts';
 import { parsePacemakerStatus } from './parse/crm-mon.ts';
+import { removeExitReasonsFromXml } from './parse/exit-reasons.ts';
 import { parseSavedServices } from './parse/settings.ts';
 import {
   describeExceededSimulationLimit,
@@ -60,9 +61,13 @@ export class PacemakerStatusReader
   readonly #attributePattern: RegExp | undefined;
   readonly #requestRefresh: () => Promise<boolean>;
   readonly #readSettings: () => PacemakerSettingsReport;
+  readonly #filterXml: (xml: string) => string;
   readonly #parse = memoizeLast(this.#parseFiles.bind(this));
   readonly #parseConfiguration = memoizeLast((xml: string) => new Cib(xml));
-  readonly #predictFailover = memoizeLast(predictFailover);
+  readonly #predictFailover = memoizeLast(
+    (state: PacemakerState, xml: string, node: string, quorate: boolean) =>
+      predictFailover(state, this.#filterXml(xml), node, quorate),
+  );
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
   /** When the status was first found missing, on the monotonic clock. Undefined while it exists. */
@@ -75,18 +80,20 @@ export class PacemakerStatusReader
    * Creates a reader that gets the files of pacemaker-status through `readFile`.
    * `attributePattern` selects by name the node attributes to keep. `requestRefresh`
    * makes pacemaker-status query Pacemaker again, and resolves to whether it
-   * has done so.
+   * has done so. `showsExitReasons` is the setting `pacemaker.exit-reasons`.
    */
   constructor(
     readFile: PacemakerStatusFileReader = createStatusFileReader(),
     attributePattern?: RegExp,
     requestRefresh = async (): Promise<boolean> => true,
     readSettings = (): PacemakerSettingsReport => ({}),
+    showsExitReasons = false,
   ) {
     this.#readFile = readFile;
     this.#attributePattern = attributePattern;
     this.#requestRefresh = requestRefresh;
     this.#readSettings = readSettings;
+    this.#filterXml = showsExitReasons ? (xml) => xml : removeExitReasonsFromXml;
   }
 
   async report(
@@ -195,7 +202,12 @@ export class PacemakerStatusReader
     reasons: string | undefined,
   ): PacemakerState | undefined {
     const cib = this.#parseConfiguration(configuration ?? '');
-    const parsed = parsePacemakerStatus(status, cib, this.#attributePattern, reasons);
+    const parsed = parsePacemakerStatus(
+      this.#filterXml(status),
+      cib,
+      this.#attributePattern,
+      reasons && this.#filterXml(reasons),
+    );
     const state = parsed && this.#addEarlierObservations(parsed, cib);
     this.#previousState = state;
     if (!state || haveSameGeneration(status, reasons ?? '')) return state;

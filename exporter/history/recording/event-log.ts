@@ -191,7 +191,12 @@ export class ObservedEventRecorder {
     const stored = this.#store.findEvent(getEventId(event));
     // A node that was away finds events in Pacemaker's list, dated by a clock that it does not know.
     if (stored && isDatedBetter(event, stored))
-      this.#store.putEvent({ ...event, ...getFencingEvidence(stored) });
+      this.#store.putEvent({
+        ...event,
+        ...getFencingEvidence(stored),
+        // The peer's version can lack the exit reason.
+        ...(stored.kind === 'failed' && { reason: stored.reason }),
+      });
     // A peer sends an alert again with its duration when it has ended.
     else if (event.kind === 'alert' && stored?.kind === 'alert')
       this.#updateAlert(stored, event);

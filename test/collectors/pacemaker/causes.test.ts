@@ -34,7 +34,7 @@ test.each(causes)(
   },
 );
 
-test('the advice for a failure quotes the agent, starts with its log, and says that a cleanup only retries', () => {
+test('the advice for a failure quotes the agent, starts with the failed operations, and says that a cleanup only retries', () => {
   const detail = 'start: error. My data may be inconsistent';
   const effects = 'starts db on node2';
   expect(
@@ -48,7 +48,7 @@ test('the advice for a failure quotes the agent, starts with its log, and says t
   ).toEqual({
     text: `db failed on node2 (${detail})`,
     command:
-      'ssh node2 journalctl -u pacemaker --since -1h   # fix the error first: "crm_resource --cleanup --resource db" only retries, and starts db on node2',
+      'crm_mon --one-shot --exclude=all --include=failures   # fix the error first: "crm_resource --cleanup --resource db" only retries, and starts db on node2',
   });
 });
 

@@ -43,7 +43,7 @@ const cases: readonly [
       cluster.settle('--op-inject=vip_monitor_10000@node1=1');
       return cluster;
     },
-    'ssh node1 journalctl -u pacemaker --since -1h   # fix the error first: "crm_resource --cleanup --resource vip" only retries, and moves vip and nginx to node1',
+    'crm_mon --one-shot --exclude=all --include=failures   # fix the error first: "crm_resource --cleanup --resource vip" only retries, and moves vip and nginx to node1',
     movesBack,
   ],
   [
@@ -65,7 +65,7 @@ const cases: readonly [
       cluster.settle();
       return cluster;
     },
-    'ssh node1 journalctl -u pacemaker --since -1h   # fix the error first: "crm_resource --cleanup --resource vip" only retries, and moves vip and nginx to node1',
+    'crm_mon --one-shot --exclude=all --include=failures   # fix the error first: "crm_resource --cleanup --resource vip" only retries, and moves vip and nginx to node1',
     movesBack,
   ],
   [
@@ -75,7 +75,7 @@ const cases: readonly [
       cluster.settle('--op-inject=vip_monitor_0@node1=5');
       return cluster;
     },
-    'ssh node1 journalctl -u pacemaker --since -1h   # fix the error first: "crm_resource --refresh --resource vip" only retries, and moves vip and nginx to node1',
+    'cibadmin --query --xpath \'//lrm_rsc_op[@rc-code>1 and @rc-code<7]\'   # fix the error first: "crm_resource --refresh --resource vip" only retries, and moves vip and nginx to node1',
     movesBack,
   ],
   [

@@ -7,6 +7,7 @@ import {
   explainObstacleWithNextStep,
   type ResourceObstacle,
   SEE_STALE_NODE,
+  SHOW_FAILURES,
 } from '../causes.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import { listFenceDevices } from '../fencing.ts';
@@ -156,7 +157,7 @@ function adviseOnShutdown(node: string, state: PacemakerState): Advice {
     const cleanup = sh`crm_resource --cleanup --resource ${stuck.id} --node ${node}`;
     return {
       cause: `Pacemaker cannot stop ${stuck.id} (${reason})`,
-      command: `${wrapCommandInSsh(node, 'journalctl -u pacemaker --since -1h')}   # fix the error first: "${cleanup}" only retries the stop, and can move resources`,
+      command: `${SHOW_FAILURES}   # fix the error first: "${cleanup}" only retries the stop, and can move resources`,
     };
   }
   return {
