@@ -3,10 +3,6 @@ import type { AlertDelayOverride } from '../health/overrides.ts';
 import { parseDurationMs } from './duration.ts';
 import type { YamlSetting } from './yaml.ts';
 
-/** Whether a setting belongs to the section `checks`, which changes alert delays or mutes checks. */
-export const isCheckOverrideSetting = ({ key }: YamlSetting): boolean =>
-  key.split('.')[0] === 'checks';
-
 /**
  * Parses one line of exporter.yml that changes an alert delay, such as
  * `PacemakerResourceStarting db: 20m`. The node or resource name can also be a nested key.

@@ -10,6 +10,7 @@ import {
   settings,
 } from './settings.ts';
 import type { YamlSetting } from './yaml.ts';
+import { hasYamlContent, readYamlText } from './yaml-text.ts';
 
 export { settings } from './settings.ts';
 
@@ -54,19 +55,25 @@ export async function readConfig(
     apply(toFlagSetting(name, definition.default));
   }
   if (file !== undefined) {
-    const { readYamlSettings } = await import('./yaml.ts');
-    const { isCheckOverrideSetting, parseCheckDelayOverrides } = await import(
-      './check-overrides.ts'
-    );
-    for (const setting of await readYamlSettings(file, KNOWN_KEYS)) {
-      if (isCheckOverrideSetting(setting))
+    for (const setting of await readSettingsFile(file)) {
+      if (setting.key.split('.')[0] === 'checks') {
+        // This loads every health check, which takes longer than a whole command.
+        const { parseCheckDelayOverrides } = await import('./check-overrides.ts');
         overrides.push(...parseCheckDelayOverrides(setting));
-      else apply(setting, dirname(file));
+      } else apply(setting, dirname(file));
     }
   }
   for (const [name, value] of Object.entries(flags)) apply(toFlagSetting(name, value));
   if (config['metrics-only']) config['cpg.join'] = false;
   return config as unknown as ExporterConfig;
+}
+
+/** Reads exporter.yml. The packaged file has only comments, and needs no YAML parser. */
+async function readSettingsFile(file: string): Promise<readonly YamlSetting[]> {
+  const text = await readYamlText(file);
+  if (!hasYamlContent(text)) return [];
+  const { parseYamlSettings } = await import('./yaml.ts');
+  return parseYamlSettings(file, text, KNOWN_KEYS);
 }
 
 /** Lists the names of the collectors that the operator has disabled. */

@@ -10,6 +10,7 @@ import {
   parseWebConfig,
   type WebConfig,
 } from './web-config.ts';
+import { readYamlText } from './yaml-text.ts';
 
 /** How long a request waits for the check for changed files, if the disk hangs. */
 const RELOAD_TIMEOUT_MS = 500;
@@ -60,7 +61,7 @@ export class ReloadingWebConfig {
   static async open(file: string | undefined): Promise<ReloadingWebConfig> {
     const web = new ReloadingWebConfig(file);
     if (file === undefined) return web;
-    web.#text = await readText(file);
+    web.#text = await readYamlText(file);
     web.#current = await parseWebConfig(file, web.#text);
     const stats = await stat(file).catch(() => undefined);
     if (!stats?.isFIFO()) web.#rereadablePath = file;
@@ -129,7 +130,7 @@ export class ReloadingWebConfig {
     let next: WebConfig;
     try {
       const path = this.#rereadablePath;
-      text = path === undefined ? this.#text : await readText(path);
+      text = path === undefined ? this.#text : await readYamlText(path);
       next = await parseWebConfig(file, text);
     } catch (reason) {
       // While a certificate is being replaced, the text is the same, and asks for nothing new.
@@ -168,9 +169,6 @@ function replaceUsers(config: WebConfig, { users }: WebConfig): WebConfig {
   const restrictions = [...new Set([...config.restrictions, 'basic_auth_users'])];
   return { ...config, users, restrictions };
 }
-
-const readText = async (file: string): Promise<string> =>
-  (await import('./yaml.ts')).readYamlText(file);
 
 /**
  * Says why a valid file cannot replace the current settings. The first part of a YAML file is

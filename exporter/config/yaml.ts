@@ -1,4 +1,3 @@
-import { createReadStream } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import {
   type Document,
@@ -16,13 +15,8 @@ import {
 import { ConfigError } from './config-error.ts';
 import { explainSyntaxError, findEnclosingKeys } from './yaml-syntax.ts';
 
-// The YAML library needs 7 MB of memory, so this module is imported only if there is a file.
+// The YAML library needs 7 MB of memory, so this module is imported only for a file with content.
 
-/**
- * The size limit of a YAML file, in KiB. Parsing a larger file would exceed the heap limit in
- * the first line of main.ts.
- */
-const MAX_KIB = 128;
 /**
  * The deepest nesting that a YAML file may have, because the parser keeps every open
  * collection in memory. Valid settings need four levels.
@@ -46,13 +40,6 @@ export interface YamlSetting {
    */
   error(remedy: string): ConfigError;
 }
-
-/** Reads the settings of a YAML file, in file order. Throws a ConfigError if it is invalid. */
-export const readYamlSettings = async (
-  file: string,
-  knownKeys: readonly string[],
-): Promise<YamlSetting[]> =>
-  parseYamlSettings(file, await readYamlText(file), knownKeys);
 
 /**
  * Parses the result of `readYamlText()`. Throws a ConfigError if it is invalid. An error repeats
@@ -226,33 +213,4 @@ function getScalarText({ value, source }: Scalar): string | undefined {
   if (value === null) return undefined;
   // A number keeps its spelling, so that 1.10 does not become 1.1.
   return typeof value === 'number' ? source : String(value);
-}
-
-/** Reads and decodes a YAML file. Throws a ConfigError if that fails. */
-export async function readYamlText(file: string): Promise<string> {
-  const bytes = await readUpToLimit(file);
-  if (bytes.length > MAX_KIB * 1024) {
-    throw new ConfigError(`${file}: too large. Write at most ${MAX_KIB} KiB`);
-  }
-  const text = new TextDecoder().decode(bytes);
-  if (text.includes('\0')) {
-    throw new ConfigError(`${file}: not a text file. Save it in UTF-8`);
-  }
-  return text.replace(/\r\n?/g, '\n');
-}
-
-/**
- * Reads a file, but at most one byte more than the size limit, so that an oversized file can
- * be detected. readFile() would never return from /dev/zero.
- */
-async function readUpToLimit(file: string): Promise<Buffer> {
-  const stream = createReadStream(file, { end: MAX_KIB * 1024 });
-  try {
-    return Buffer.concat(await stream.toArray());
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    throw new ConfigError(
-      `${file}: cannot be read (${code}). Check the path and the permissions`,
-    );
-  }
 }
