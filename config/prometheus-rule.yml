@@ -433,6 +433,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncclusterlabelambiguous
 
         # With the label node, Alertmanager can inhibit this alert while the node is reported as offline.
+        # The reboot lock can be renewed, so it adds at most five minutes to the delay.
         - alert: CorosyncExporterDown
           expr: |-
             (up == 0) * on (cluster, job, instance) group_left (node) topk by (cluster, job, instance) (1,
@@ -443,7 +444,10 @@ spec:
                 "node", "$1", "instance", "(.*?)(:[0-9]+)?"
               )
             )
-            unless on (cluster, node) corosync_exporter_reboot_lock_expiry_timestamp_seconds
+            unless on (cluster, node) (
+              corosync_exporter_reboot_lock_expiry_timestamp_seconds
+              and on (cluster, node) last_over_time(corosync_node_info{local="true"}[5m])
+            )
             unless on (cluster, node) (corosync_node_usually_off unless on (cluster, node) corosync_membership_member == 1)
           for: 5m
           labels:

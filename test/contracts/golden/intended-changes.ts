@@ -24,6 +24,21 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^upgrade\/state files of 1\.5\.0$/,
     path: /^(metrics\.corosync_(health_check|exporter_alert)|api\.status\.checks\[\d\]\.(alert|since)$)/,
   },
+  {
+    reason: 'A failure has no exit reason by default, and another next step',
+    scenario: /^pacemaker\/blocked/,
+    path: /^metrics\.(pacemaker_resource_last_failure_timestamp_seconds|corosync_exporter_sent_bytes_total)/,
+  },
+  {
+    reason: 'The requester announces that the lock was granted',
+    scenario: /^lock\/granted$/,
+    path: /^(lock\[2\]|metrics\.corosync_exporter_sent_(messages|bytes)_total\{kind="lock")/,
+  },
+  {
+    reason: "A peer's request shows as a lock only once it can no longer be refused",
+    scenario: /^lock\/(held|released) by a peer$/,
+    path: /^(metrics\.corosync_exporter_reboot_lock_expiry|api\.status\.(rebootLock|checks\[0\]$))/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */
