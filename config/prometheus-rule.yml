@@ -134,10 +134,74 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsyncstuck
 
+        # A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.
+        # The alert starts only while the node responds, and not while the cluster is regaining quorum, which the rule
+        # sees because it precedes CorosyncQuorumLost. It then lasts while the last reports still say so.
+        - alert: CorosyncNodeWithoutQuorum
+          expr: |-
+            max without (check, state, about, problem) (
+              last_over_time(corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}[160s])
+              or on (cluster, instance) max_over_time(corosync_quorum_lost_seconds[160s]) > 20
+              unless on (cluster, instance) (
+                min by (cluster, instance) (last_over_time(corosync_exporter_collector_success{collector=~"corosync|health"}[160s])) == 1
+                unless on (cluster, instance) last_over_time(corosync_health_check{check="CorosyncExporterCollectorFailed", collector="health"}[160s])
+              )
+            )
+            and on (cluster, instance) last_over_time(corosync_quorum_quorate[160s]) == 0
+            and on (cluster, instance) (
+              (
+                corosync_node_info{local="true"} and on (cluster, node_id, node) (
+                  last_over_time(corosync_membership_member[160s]) == 0
+                  and on (cluster, instance) (
+                    last_over_time(corosync_quorum_quorate[47s]) == 1
+                    or last_over_time(corosync_quorum_quorate[160s]) == 1
+                      and last_over_time(corosync_up[160s]) == 1
+                      and (up == 1 or idelta(up[160s]) < 0)
+                  )
+                )
+                or corosync_quorum_lost_seconds > 150
+                  and on (cluster) last_over_time(corosync_quorum_quorate[75s] offset 75s) == 1
+                  and on (cluster) last_over_time(corosync_quorum_quorate[65s]) == 1
+              )
+              and on (cluster, instance) (corosync_up == 1 and up == 1)
+              unless on (cluster) (
+                group by (cluster) (ALERTS{alertname="CorosyncQuorumLost"})
+                and on (cluster) corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
+                unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
+              )
+              or ALERTS{alertname="CorosyncNodeWithoutQuorum"} and on (cluster) last_over_time(corosync_quorum_quorate[160s]) == 1
+            )
+          labels:
+            severity: critical
+            component: corosync
+            problem: CorosyncNodeWithoutQuorum
+            node: '{{ or $labels.node $labels.instance }}'
+            about: '{{ or $labels.node $labels.instance }}'
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ or $labels.node $labels.instance }} has no quorum'
+            description: |-
+              Another node has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" (or $labels.cluster "") (or $labels.instance "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" (or $labels.cluster "") (or $labels.instance "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: Another node has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" (or $labels.cluster "") (or $labels.instance "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodewithoutquorum
+
         # A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it
         # reports otherwise, or has been missing for 47s and two scrapes. A Prometheus that has just started first scrapes
         # all nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.
-        # If a node is still missing then, it overlaps with CorosyncNodeMissing for 35s.
+        # If a node is still missing then, it overlaps with the alert about that node for 35s.
         - alert: CorosyncQuorumLost
           expr: |-
             group by (cluster) (
@@ -164,7 +228,7 @@ spec:
               unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
             )
             or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"})
-              and on (cluster) (ALERTS{alertname=~"CorosyncNodeMissing"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncNodeMissing"} offset 35s)
+              and on (cluster) (ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} offset 35s)
           labels:
             severity: critical
             component: corosync
@@ -209,64 +273,6 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumlost
 
-        # A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.
-        # The alert starts only while the node responds. It then lasts while the last reports still say so.
-        - alert: CorosyncNodeWithoutQuorum
-          expr: |-
-            max without (check, state, about, problem) (
-              last_over_time(corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}[160s])
-              or on (cluster, instance) max_over_time(corosync_quorum_lost_seconds[160s]) > 20
-              unless on (cluster, instance) (
-                min by (cluster, instance) (last_over_time(corosync_exporter_collector_success{collector=~"corosync|health"}[160s])) == 1
-                unless on (cluster, instance) last_over_time(corosync_health_check{check="CorosyncExporterCollectorFailed", collector="health"}[160s])
-              )
-            )
-            and on (cluster, instance) last_over_time(corosync_quorum_quorate[160s]) == 0
-            and on (cluster, instance) (
-              (
-                corosync_node_info{local="true"} and on (cluster, node_id, node) (
-                  last_over_time(corosync_membership_member[160s]) == 0
-                  and on (cluster, instance) (
-                    last_over_time(corosync_quorum_quorate[47s]) == 1
-                    or last_over_time(corosync_quorum_quorate[160s]) == 1
-                      and last_over_time(corosync_up[160s]) == 1
-                      and (up == 1 or idelta(up[160s]) < 0)
-                  )
-                )
-                or corosync_quorum_lost_seconds > 150
-                  and on (cluster) last_over_time(corosync_quorum_quorate[75s] offset 75s) == 1
-                  and on (cluster) last_over_time(corosync_quorum_quorate[65s]) == 1
-              )
-              and on (cluster, instance) (corosync_up == 1 and up == 1)
-              or ALERTS{alertname="CorosyncNodeWithoutQuorum"} and on (cluster) last_over_time(corosync_quorum_quorate[160s]) == 1
-            )
-          labels:
-            severity: critical
-            component: corosync
-            problem: CorosyncNodeWithoutQuorum
-            node: '{{ or $labels.node $labels.instance }}'
-            about: '{{ or $labels.node $labels.instance }}'
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ or $labels.node $labels.instance }} has no quorum'
-            description: |-
-              Another node has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" (or $labels.cluster "") (or $labels.instance "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
-            cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" (or $labels.cluster "") (or $labels.instance "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
-              {{- end }}{{ end }}
-            impact: Another node has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
-            next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" (or $labels.cluster "") (or $labels.instance "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }}corosync-exporter check{{ end }}
-            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodewithoutquorum
-
         # While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.
         # After a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.
         - alert: CorosyncQuorumFlapping
@@ -301,9 +307,9 @@ spec:
             severity: warning
             component: corosync
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}quorum was interrupted'
-            description: 'Every responding node was without quorum for a time. Services that need quorum may have been stopped or blocked. Next step, on any node: corosync-exporter history'
-            impact: Every responding node was without quorum for a time. Services that need quorum may have been stopped or blocked.
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}each node has lost quorum'
+            description: 'Every responding node was without quorum for a time, at once or in turn. Services that need quorum may have been stopped or blocked. Next step, on any node: corosync-exporter history'
+            impact: Every responding node was without quorum for a time, at once or in turn. Services that need quorum may have been stopped or blocked.
             next_step: 'on any node: corosync-exporter history'
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquoruminterrupted
 
@@ -2459,6 +2465,34 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynclinksshareinterface
 
+        - alert: CorosyncLoopbackOnly
+          expr: max without (check, state, about, problem) (last_over_time(corosync_health_check{check="CorosyncLoopbackOnly", state="firing"}[3m]))
+          labels:
+            severity: warning
+            component: corosync
+            about: '{{ $labels.node }}'
+            problem: CorosyncLoopbackOnly
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} has only a loopback address'
+            description: |-
+              No other machine can join this cluster, so nothing can fail over.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLoopbackOnly', state=~'firing', cluster=%q, instance=%q, node=%q}" (or $labels.cluster "") (or $labels.instance "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLoopbackOnly', state=~'firing', cluster=%q, instance=%q, node=%q}" (or $labels.cluster "") (or $labels.instance "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: No other machine can join this cluster, so nothing can fail over.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLoopbackOnly', state=~'firing', cluster=%q, instance=%q, node=%q}" (or $labels.cluster "") (or $labels.instance "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncloopbackonly
+
         - alert: CorosyncMembershipUnknown
           expr: max by (cluster) (last_over_time(corosync_health_check{check="CorosyncMembershipUnknown", state="firing"}[3m]))
           labels:
@@ -2628,7 +2662,8 @@ spec:
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynconevotefromquorumloss
-
+    - name: corosync-checks-corosync-2
+      rules:
         - alert: CorosyncQdeviceCertificatesNotLoaded
           expr: max by (cluster, node) (last_over_time(corosync_health_check{check="CorosyncQdeviceCertificatesNotLoaded", state="firing"}[3m]))
           labels:
@@ -2656,8 +2691,7 @@ spec:
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncqdevicecertificatesnotloaded
-    - name: corosync-checks-corosync-2
-      rules:
+
         - alert: CorosyncQdeviceNotVoting
           expr: max without (check, state, about, problem) (last_over_time(corosync_health_check{check="CorosyncQdeviceNotVoting", state="firing"}[3m]))
           labels:
@@ -2998,7 +3032,7 @@ spec:
       rules:
         # The fallback for checks that are newer than this file.
         - alert: CorosyncProblem
-          expr: max by (cluster, about, problem, severity) (last_over_time(corosync_health_check{check!~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerNotRunning|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceRanTwice|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxPvestatdDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStandalone|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong", state="firing"}[3m]))
+          expr: max by (cluster, about, problem, severity) (last_over_time(corosync_health_check{check!~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncLoopbackOnly|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerNotRunning|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceRanTwice|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxPvestatdDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStandalone|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong", state="firing"}[3m]))
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.problem }} for {{ $labels.about }}'
             description: |-

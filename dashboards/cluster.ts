@@ -37,11 +37,8 @@ import {
   selectRisenInRange,
 } from './step.ts';
 
-/** A Corosync that cannot form a membership keeps reporting its last quorum and votes. */
-const outdatedQuorum = `(${selectInCluster('corosync_totem_firewall_or_nic_failure')} == 1 and ${selectInCluster('corosync_quorum_quorate')} == 1)`;
-
 /** The nodes of one partition differ if a quorum device votes for only some of them. */
-const spareVotes = `${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')} unless ${outdatedQuorum}`;
+const spareVotes = `${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')}`;
 
 const readLowest = (metric: string, labels = ''): string =>
   readStep('min', selectInCluster(metric, labels));

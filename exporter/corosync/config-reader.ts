@@ -237,7 +237,16 @@ async function readConfiguration(
   // The first reload creates this key. It is read last, to cover a reload in between.
   const wasReloaded = (await cmap.get('config.reload_in_progress')) !== undefined;
   const startupSettings = wasReloaded ? previous?.startupSettings : settings;
-  return { settings, value, isCorosync2, wasReloaded, startupSettings };
+  const autoTieBreakerNode =
+    startupSettings &&
+    (startupSettings.get('quorum.auto_tie_breaker_node') || 'lowest');
+  return {
+    settings,
+    value: { ...value, autoTieBreakerNode },
+    isCorosync2,
+    wasReloaded,
+    startupSettings,
+  };
 }
 
 const detectCorosync2 = async (cmap: CmapConnection): Promise<boolean> =>
@@ -266,7 +275,6 @@ function parseOptions(
         1000
       : undefined,
     qnetdHost: get('quorum.device.net.host'),
-    autoTieBreakerNode: get('quorum.auto_tie_breaker_node') ?? 'lowest',
     expectedVotes: getNumber('quorum.expected_votes'),
     tokenTimeoutSeconds: getNumber('runtime.config.totem.token') / 1000 || undefined,
     consensusTimeoutSeconds:

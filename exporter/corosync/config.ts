@@ -98,9 +98,10 @@ export interface RunningCorosyncConfig {
   readonly qnetdHost?: string | undefined;
   /**
    * The value of `auto_tie_breaker_node`: `lowest`, `highest`, or a list of node IDs, of
-   * which the first one that is a member counts.
+   * which the first one that is a member counts. A reload changes the value in cmap but not
+   * in effect, so it is undefined after a reload that the exporter has not seen.
    */
-  readonly autoTieBreakerNode: string;
+  readonly autoTieBreakerNode?: string | undefined;
   /** `wait_for_all` withholds quorum, because not all nodes have been seen yet. */
   readonly waitingForAll: boolean;
   /** The value of `quorum.expected_votes`. 0 means the sum of all votes. */

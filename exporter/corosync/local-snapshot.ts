@@ -11,6 +11,7 @@ export type LocalCorosyncSnapshot = Omit<
   | keyof DuplicateNodeIdState
   | 'historyStartedAt'
   | 'hasHadQuorum'
+  | 'isExitHidden'
   | 'events'
   | 'measureQuorumPeriods'
 >;

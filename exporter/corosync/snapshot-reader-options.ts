@@ -34,6 +34,8 @@ export interface CorosyncSnapshotReaderOptions {
   readonly detailReaders: readonly CorosyncDetailReaderFactory[];
   /** Catches exceptions in the handling of quorum events. */
   readonly guard: NamedStepExceptionGuard;
+  /** Whether another node is known to run with other settings. */
+  readonly doConfigsDiffer: () => boolean;
   /** Selects additional keys of the stats map. */
   readonly statsPattern: RegExp | undefined;
   readonly simulated: boolean;

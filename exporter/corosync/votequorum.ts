@@ -41,7 +41,7 @@ export function keepsQuorumWithoutNode(
   if (hasVotequorumFlag(votes, QDEVICE_MASTER_WINS)) return undefined;
   const isHalf = remaining === Math.floor(votes.nodeExpectedVotes / 2);
   if (!isHalf || !hasVotequorumFlag(votes, AUTO_TIE_BREAKER)) return false;
-  if (configuration === undefined) return undefined;
+  if (configuration?.autoTieBreakerNode === undefined) return undefined;
   const preferredId = findTieBreakerNode(configuration.autoTieBreakerNode, members);
   return preferredId !== undefined && preferredId !== nodeId;
 }

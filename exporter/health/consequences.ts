@@ -5,6 +5,7 @@ import {
   isFailedStart,
   isStopLoop,
 } from '../corosync/problems/departures.ts';
+import { listUnexplainedStops } from '../corosync/problems/local-stops.ts';
 import { type Absence, explainAbsence } from '../model/absence.ts';
 import { type Problem, SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
@@ -108,6 +109,8 @@ function findEndOfPlannedAbsence(
   if (state.outage === 'frozen') return undefined;
   if (state.offlineNode?.hasRebooted)
     return findEndOfOwnReboot(state.offlineNode, state.time);
+  if (problem.check.id === CorosyncDown.unresponsive.id && state.isExitHidden)
+    return findEndOfUnexplainedStop(state);
   const absence = findReportedAbsence(problem, state);
   if (!absence || !explainAbsence(absence).isPlanned || absence.wasClusterStopped)
     return undefined;
@@ -128,6 +131,15 @@ function findEndOfOwnReboot(node: OfflineNode, now: number): number | undefined 
   return shutDownAt <= now && now < approvedUntil
     ? findEndOfApprovedWait(shutDownAt, approvedUntil, now)
     : findEndOfWait(shutDownAt, CLEAN_STOP_WAIT_MS, now);
+}
+
+/** The wait counts from the first stop that may have been a crash, so that a crash loop ends it too. */
+function findEndOfUnexplainedStop(state: ClusterSnapshot): number | undefined {
+  const stoppedAt = listUnexplainedStops(state).at(-1);
+  if (stoppedAt === undefined) return undefined;
+  return state.rebootLockHolder && state.rebootLockHolder.id === state.localId
+    ? findEndOfApprovedWait(stoppedAt, state.rebootLockExpiresAt, state.time)
+    : findEndOfWait(stoppedAt, CLEAN_STOP_WAIT_MS, state.time);
 }
 
 /** The lock can be renewed while its node is away, so the wait also counts from the stop. */

@@ -181,7 +181,7 @@ export class HistoryRecorder {
     snapshot: LocalCorosyncSnapshot,
   ): Pick<
     CorosyncState,
-    'membershipStats' | 'historyStartedAt' | 'hasHadQuorum' | 'events'
+    'membershipStats' | 'historyStartedAt' | 'hasHadQuorum' | 'isExitHidden' | 'events'
   > {
     const [history, guard] = [this.#history, this.#guard];
     guard.run('clock', () => history.applyClockCorrection());
@@ -197,7 +197,8 @@ export class HistoryRecorder {
     });
     const hasHadQuorum = guard.run('quorum', () => this.#store.hasHadQuorum);
     const historyStartedAt = this.#store.since;
-    return { membershipStats, historyStartedAt, hasHadQuorum, events };
+    const { isExitHidden } = this.#exits;
+    return { membershipStats, historyStartedAt, hasHadQuorum, isExitHidden, events };
   }
 
   /** Returns the joins and leaves of each node, with its failures according to `events`. */

@@ -104,8 +104,30 @@ export interface PeerExportersState extends RebootLockState {
   readonly peerReports: Readonly<Record<number, NodeReportSharedWithPeers>>;
 }
 
+/** A node ID that two machines have used. */
+export interface DuplicateNode {
+  readonly id: number;
+  /** The first machine was heard again, so the second one has not replaced it. */
+  readonly isConfirmed: boolean;
+}
+
 /** The part of a snapshot that lists node identities used by two machines. */
 export interface DuplicateNodeIdState {
   /** The node IDs that two different machines have used within the last hour. */
-  readonly duplicateNodeIds: readonly number[];
+  readonly duplicateNodes: readonly DuplicateNode[];
+}
+
+/** 1 if two nodes run with equal settings, -1 if they do not, and 0 if that is unknown. */
+export type ConfigAgreement = 1 | 0 | -1;
+
+/** Compares the hashes that both nodes send. A node can have either without the other. */
+export function compareConfigHashes(
+  a?: NodeReportSharedWithPeers,
+  b?: NodeReportSharedWithPeers,
+): ConfigAgreement {
+  const shared = (['configHash', 'knownKeysHash'] as const).filter(
+    (name) => a?.[name] !== undefined && b?.[name] !== undefined,
+  );
+  if (shared.length === 0) return 0;
+  return shared.every((name) => a?.[name] === b?.[name]) ? 1 : -1;
 }

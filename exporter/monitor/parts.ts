@@ -71,6 +71,7 @@ export function createMonitorParts(
     files: options.corosync,
     detailReaders: collectors.flatMap(({ corosyncReaders = [] }) => corosyncReaders),
     guard: corosyncGuard,
+    doConfigsDiffer: (): boolean => peers.doConfigsDiffer,
     statsPattern: options.statsPattern,
     simulated: options.simulated ?? false,
     readOfflineNode: options.readOfflineNode,

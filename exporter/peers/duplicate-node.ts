@@ -1,14 +1,11 @@
 import { readFileSync, statSync } from 'node:fs';
-import type { NodeReportSharedWithPeers } from '../model/peers.ts';
+import type { DuplicateNode, NodeReportSharedWithPeers } from '../model/peers.ts';
 
 /** How long a duplicate node is reported after it was detected. */
 const RETENTION_MS = 3_600_000;
 
-/** The boot ID in a node's last report, and when it was seen on the monotonic clock. */
-interface Sighting {
-  readonly bootId: string;
-  readonly seenAt: number;
-}
+/** How many boot IDs are remembered for a node, besides its current one. */
+const MAX_EARLIER_BOOTS = 8;
 
 /**
  * Returns the seconds since this machine or container got its boot ID. `procDirectory` is the
@@ -31,36 +28,47 @@ export function readUptimeSeconds(procDirectory = '/proc'): number {
 }
 
 /**
- * Detects two machines with the same node ID, such as a node and a copy restored from its
- * backup. The sign is a new boot ID from a machine that was already running while the
- * previous one was still a member.
+ * Detects two machines with the same node ID, such as a node and a copy restored from its backup.
+ * The proof is an earlier boot ID that returns. A new one from a machine that was already running
+ * while the previous one was a member is only a suspicion, because a replacement looks the same.
  */
 export class DuplicateNodeDetector {
-  readonly #sightings = new Map<number, Sighting>();
+  /** When each node last reported, on the monotonic clock. */
+  readonly #seenAt = new Map<number, number>();
+  /** The boot IDs that each node has reported, newest first. */
+  readonly #bootIds = new Map<number, readonly string[]>();
   /** When each duplicate was detected, on the monotonic clock, by node ID. */
-  readonly #detectedAt = new Map<number, number>();
+  readonly #suspectedAt = new Map<number, number>();
+  readonly #confirmedAt = new Map<number, number>();
 
   /** The node IDs that two machines have used within the last hour. */
-  get duplicateIds(): readonly number[] {
-    return [...this.#detectedAt]
-      .filter(([, detectedAt]) => performance.now() - detectedAt < RETENTION_MS)
-      .map(([nodeId]) => nodeId);
+  get duplicates(): readonly DuplicateNode[] {
+    const isRecent = (time = -Infinity): boolean =>
+      performance.now() - time < RETENTION_MS;
+    return [...this.#suspectedAt]
+      .filter(([, time]) => isRecent(time))
+      .map(([id]) => ({ id, isConfirmed: isRecent(this.#confirmedAt.get(id)) }));
   }
 
   /** Forgets when the nodes were last seen. Call it if the local node may have missed a change. */
   forgetSightings(): void {
-    this.#sightings.clear();
+    this.#seenAt.clear();
   }
 
   /** Forgets a node ID that can pass to another machine. */
   forgetNode(nodeId: number): void {
-    this.#sightings.delete(nodeId);
-    this.#detectedAt.delete(nodeId);
+    for (const map of [
+      this.#seenAt,
+      this.#bootIds,
+      this.#suspectedAt,
+      this.#confirmedAt,
+    ])
+      map.delete(nodeId);
   }
 
   /**
    * Detects duplicate nodes by comparing the boot ID in each exporter's report with the
-   * previous one for that node ID. `failureDetectionSeconds` is how long a failed node can
+   * previous ones for that node ID. `failureDetectionSeconds` is how long a failed node can
    * still appear as a member, until Corosync notices.
    */
   update(
@@ -68,17 +76,19 @@ export class DuplicateNodeDetector {
     failureDetectionSeconds: number,
   ): void {
     const now = performance.now();
-    for (const [key, report] of Object.entries(reports)) {
-      if (report.boot === undefined) continue;
+    for (const [key, { boot, uptimeAtJoinSeconds = 0 }] of Object.entries(reports)) {
+      if (boot === undefined) continue;
       const nodeId = Number(key);
-      const previous = this.#sightings.get(nodeId);
-      if (previous !== undefined && previous.bootId !== report.boot) {
-        const maxAbsenceSeconds =
-          (now - previous.seenAt) / 1000 + failureDetectionSeconds;
-        if ((report.uptimeAtJoinSeconds ?? 0) > maxAbsenceSeconds)
-          this.#detectedAt.set(nodeId, now);
-      }
-      this.#sightings.set(nodeId, { bootId: report.boot, seenAt: now });
+      const seenAt = this.#seenAt.get(nodeId) ?? -Infinity;
+      this.#seenAt.set(nodeId, now);
+      const bootIds = this.#bootIds.get(nodeId) ?? [];
+      if (bootIds[0] === boot) continue;
+      this.#bootIds.set(nodeId, [boot, ...bootIds.slice(0, MAX_EARLIER_BOOTS)]);
+      const hasReturned = bootIds.includes(boot);
+      const hasOverlapped =
+        uptimeAtJoinSeconds > (now - seenAt) / 1000 + failureDetectionSeconds;
+      if (hasReturned) this.#confirmedAt.set(nodeId, now);
+      if (hasReturned || hasOverlapped) this.#suspectedAt.set(nodeId, now);
     }
   }
 }

@@ -142,37 +142,8 @@ const noQuorumLabels = {
 /** The alerts about nodes without quorum. */
 export const quorumRules: readonly Rule[] = [
   {
-    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.\nIf a node is still missing then, it overlaps with CorosyncNodeMissing for 35s.`,
-    alert: 'CorosyncQuorumLost',
-    expr: [
-      `group by (cluster) ${nest(
-        `${INQUORATE_NODES}\nand on (cluster, instance) ${nest(OVERDUE_NODES)}`,
-      )}`,
-      `and on (cluster) (${NODES_SCRAPED_TWICE})`,
-      `unless on (cluster) ${nest(QUORATE_NODES)}`,
-      `or ${nest(RECOVERING_CLUSTERS)}`,
-      overlapWithSuccessors('CorosyncQuorumLost', 'CorosyncNodeMissing'),
-    ].join('\n'),
-    labels: { ...noQuorumLabels, about: '{{ or $labels.cluster "" }}' },
-    annotations: annotateFromCheck(
-      {
-        alert: 'CorosyncQuorumLost',
-        summary: `${CLUSTER_PREFIX}quorum lost`,
-        impact:
-          'No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.',
-      },
-      NO_QUORUM.id,
-      ['cluster'],
-      {
-        states: QUORUM_CHECK_STATES,
-        preferred: OWN_NETWORK_FAULT,
-        createCause: createClusterCauseTemplates,
-      },
-    ),
-  },
-  {
     comment:
-      'A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.\nThe alert starts only while the node responds. It then lasts while the last reports still say so.',
+      'A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.\nThe alert starts only while the node responds, and not while the cluster is regaining quorum, which the rule\nsees because it precedes CorosyncQuorumLost. It then lasts while the last reports still say so.',
     alert: NO_QUORUM.id,
     expr: [
       `max without (${NON_IDENTIFYING_LABELS}) ${nest(OVERDUE_NODES)}`,
@@ -181,6 +152,7 @@ export const quorumRules: readonly Rule[] = [
         [
           nest(NODES_OUTSIDE_QUORUM),
           'and on (cluster, instance) (corosync_up == 1 and up == 1)',
+          `unless on (cluster) ${nest(RECOVERING_CLUSTERS)}`,
           `or ALERTS{alertname="${NO_QUORUM.id}"} and on (cluster) last_over_time(corosync_quorum_quorate[${MEMORY}]) == 1`,
         ].join('\n'),
       )}`,
@@ -199,6 +171,38 @@ export const quorumRules: readonly Rule[] = [
       NO_QUORUM.id,
       ['cluster', 'instance'],
       { states: QUORUM_CHECK_STATES },
+    ),
+  },
+  {
+    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.\nIf a node is still missing then, it overlaps with the alert about that node for 35s.`,
+    alert: 'CorosyncQuorumLost',
+    expr: [
+      `group by (cluster) ${nest(
+        `${INQUORATE_NODES}\nand on (cluster, instance) ${nest(OVERDUE_NODES)}`,
+      )}`,
+      `and on (cluster) (${NODES_SCRAPED_TWICE})`,
+      `unless on (cluster) ${nest(QUORATE_NODES)}`,
+      `or ${nest(RECOVERING_CLUSTERS)}`,
+      overlapWithSuccessors(
+        'CorosyncQuorumLost',
+        `CorosyncNodeMissing|${NO_QUORUM.id}`,
+      ),
+    ].join('\n'),
+    labels: { ...noQuorumLabels, about: '{{ or $labels.cluster "" }}' },
+    annotations: annotateFromCheck(
+      {
+        alert: 'CorosyncQuorumLost',
+        summary: `${CLUSTER_PREFIX}quorum lost`,
+        impact:
+          'No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.',
+      },
+      NO_QUORUM.id,
+      ['cluster'],
+      {
+        states: QUORUM_CHECK_STATES,
+        preferred: OWN_NETWORK_FAULT,
+        createCause: createClusterCauseTemplates,
+      },
     ),
   },
   {
@@ -235,9 +239,9 @@ export const quorumRules: readonly Rule[] = [
     annotations: annotate(
       {
         alert: 'CorosyncQuorumInterrupted',
-        summary: `${CLUSTER_PREFIX}quorum was interrupted`,
+        summary: `${CLUSTER_PREFIX}each node has lost quorum`,
         impact:
-          'Every responding node was without quorum for a time. Services that need quorum may have been stopped or blocked.',
+          'Every responding node was without quorum for a time, at once or in turn. Services that need quorum may have been stopped or blocked.',
       },
       'on any node: corosync-exporter history',
     ),

@@ -35,7 +35,7 @@ interface Scenario {
 /** Plays a scenario. Returns the meter, and when each blocked step has ended. */
 function play({ tokenMs, phases, drainSteps, firstTickStep, ageOffsetMs }: Scenario) {
   now = 0;
-  const timeouts = { tokenMs, changeMs: 2.2 * tokenMs };
+  const timeouts = { maxRestMs: tokenMs / 2, changeMs: 2.2 * tokenMs };
   const meter = new BlockedTimeMeter(() => true);
   const totem = new TotemStateTracker(0);
   const queue: [string, number][] = [];

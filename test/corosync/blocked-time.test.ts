@@ -58,6 +58,22 @@ describe('the counter', () => {
     expect((await scrape())(COUNTER) - before).toBeCloseTo(6, 1);
   });
 
+  test('takes a longer rest of the token for idle while a peer has other settings', async () => {
+    const rest = async () => {
+      const before = (await scrape())(COUNTER);
+      for (const age of [1, 1501, 2400, 0]) {
+        corosync.setStats({ [AGE]: age });
+        await pass(1.5);
+      }
+      return (await scrape())(COUNTER) - before;
+    };
+    expect(await rest()).toBeGreaterThan(2);
+    corosync.deliver(2, JSON.stringify({ quorate: true, down: {}, hash: 1 }));
+    await pass(2);
+    expect(await rest()).toBe(0);
+    expect(await play(MOSTLY_BLOCKED.repeat(12))).toContain('f');
+  });
+
   test('counts a synchronization, also without the CPG groups', async () => {
     const monitor = await startMonitor();
     void monitor.watch();

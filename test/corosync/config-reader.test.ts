@@ -245,6 +245,21 @@ test.each([
   expect((await read()).configuration?.reloadFailed).toBe(hasFailed);
 });
 
+test('the tie breaker is that of the start, and unknown after a reload that was not seen', async () => {
+  await read();
+  corosync.configure({
+    'quorum.auto_tie_breaker_node': 'highest',
+    'config.reload_in_progress': 0,
+  });
+  await pass(1);
+  expect((await read()).configuration?.autoTieBreakerNode).toBe('lowest');
+  const restarted = new ClusterMonitor({ corosync, joinsGroups: false });
+  expect((await read(restarted)).configuration).toHaveProperty(
+    'autoTieBreakerNode',
+    undefined,
+  );
+});
+
 test('the hashes are those that the released exporters compute', async () => {
   const hash = 178_811_776_878_502;
   expect((await read()).configuration).toMatchObject({ hash, knownKeysHash: hash });

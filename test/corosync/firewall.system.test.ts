@@ -36,7 +36,8 @@ test('behind a closed firewall, Corosync is stuck, and its last quorum reassures
     240_000,
     1_000,
   );
-  expect(value('corosync_quorum_quorate')).toBe(1);
+  expect(value('corosync_up')).toBe(1);
+  expect(value('corosync_quorum_quorate')).toBeUndefined();
   const status = await runStatus();
   expect(status).toMatch(/^Quorum: +unknown$/m);
   expect(status).not.toMatch(/can lose|online|CorosyncNetworkTrouble/);

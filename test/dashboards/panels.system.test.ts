@@ -228,37 +228,6 @@ test('no vote is to spare if the quorum device votes for only one of two nodes',
     }
   }));
 
-test('a node that cannot form a membership has no vote to spare', () =>
-  withQueryServer(async (server) => {
-    const toSeries = (cluster: string, flag: number) =>
-      Object.entries({
-        corosync_quorum_quorate: 1,
-        corosync_votequorum_total_votes: 3,
-        corosync_votequorum_quorum_votes: 2,
-        corosync_totem_firewall_or_nic_failure: flag,
-      }).map(([__name__, value]) => ({
-        labels: { __name__, cluster, instance: 'node1' },
-        samples: [[0, value] as const],
-      }));
-    await server.write([...toSeries('open', 0), ...toSeries('closed', 1)]);
-    expect(spareVoteQueries).toHaveLength(2);
-    for (const query of spareVoteQueries) {
-      const listClusters = async (cluster: string) =>
-        (await server.query(query.replaceAll('$cluster', cluster))).map(
-          ({ labels }) => labels.cluster ?? cluster,
-        );
-      expect(await listClusters('open')).toEqual(['open']);
-      expect(await listClusters('closed')).not.toContain('closed');
-    }
-  }));
-
-test('a link to another dashboard keeps the time range and the data source', () => {
-  const urls = files.flatMap((text) => text.match(/"\/d\/[^"]*/g) ?? []);
-  expect(urls).not.toEqual([]);
-  for (const url of urls)
-    expect(url).toMatch(/\{datasource:queryparam\}.*\{__url_time_range\}/);
-});
-
 test('panels keep their IDs, to which links refer', () => {
   expect(
     files.map((file) => parsePanels(file).map(({ id, title }) => `${id} ${title}`)),

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bootNodes, type ClusterStack, cutPower } from '../lab/cluster-stack.ts';
-import type { Scrape } from '../lab/exporter.ts';
+import { Exporter } from '../lab/exporter.ts';
 import type { Lab } from '../lab/lab.ts';
 import { startQdevice } from '../lab/qdevice.ts';
 import {
@@ -52,6 +52,35 @@ async function flapQuorum(lab: Lab, ...groups: readonly number[][]): Promise<voi
       throw new Error('An outage lasted longer than the delay of the quorum check');
     await sleep(5_000);
   }
+}
+
+/** A container has a /run of its own, without Corosync's PID file. */
+const WITH_EMPTY_RUN = [
+  'unshare',
+  '--mount',
+  'sh',
+  '-c',
+  'mount -t tmpfs tmpfs /run && exec "$@"',
+  'container',
+];
+
+/** Reads until a series has a value. Prometheus meets a check that fires for seconds only now and then. */
+async function readWithoutPage(
+  exporter: Exporter,
+  series: string,
+  expected: number,
+  intervalMs = 200,
+): Promise<void> {
+  await exporter.scrapeUntil(
+    ({ body, value }) => {
+      const [page] =
+        /\{check="\w+",state="firing",severity="critical"/.exec(body) ?? [];
+      if (page) throw new Error(`node${exporter.nodeid} has ${page}`);
+      return value(series) === expected;
+    },
+    120_000,
+    intervalMs,
+  );
 }
 
 const getCorosyncStateDirectory = (lab: Lab, nodeid: number): string =>
@@ -147,7 +176,7 @@ export const corosyncFaults = {
     name: 'every node is isolated',
     repeatWithSlowScrapes: true,
     requiredAlerts: ['CorosyncQuorumLost'],
-    allowedAfterRepair: [...LATE_TO_REJOIN, 'CorosyncQuorumInterrupted'],
+    allowedAfterRepair: ['CorosyncNodeMissing', 'CorosyncQuorumInterrupted'],
     inject: ({ lab }) => lab.partition([1], [2], [3]),
     repair: ({ lab }) => lab.heal(),
   },
@@ -346,17 +375,41 @@ export const corosyncFaults = {
         await lab.node(exporter.nodeid).stop();
         await sleep(30_000);
         await lab.node(exporter.nodeid).start();
-        // The check would fire for a few seconds, which Prometheus meets only now and then.
-        const isFiring = ({ body }: Scrape): boolean =>
-          body.includes('{check="CorosyncNodeWithoutQuorum",state="firing"');
-        const scrape = await exporter.scrapeUntil(
-          (each) => isFiring(each) || each.value('corosync_quorum_quorate') === 1,
-          120_000,
-          2_000,
-        );
-        if (isFiring(scrape))
-          throw new Error(`CorosyncNodeWithoutQuorum fired on node${exporter.nodeid}`);
+        await readWithoutPage(exporter, 'corosync_quorum_quorate', 1, 2_000);
       }
+    },
+  },
+  plannedRepeatedRestarts: {
+    name: 'planned: three rolling restarts of Corosync in a row, with frequent reads',
+    skipInCloud: 'a rejoin takes longer than the time between two restarts',
+    requiredAlerts: [],
+    async inject({ lab, exporters }) {
+      for (const exporter of [...exporters, ...exporters, ...exporters]) {
+        const node = lab.node(exporter.nodeid);
+        await node.stop();
+        await readWithoutPage(exporter, 'corosync_up', 0);
+        await node.start();
+        await readWithoutPage(exporter, 'corosync_quorum_quorate', 1);
+        await sleep(10_000);
+      }
+    },
+  },
+  plannedContainerStop: {
+    name: 'planned: Corosync is stopped for 90 s beside an exporter in a container',
+    requiredAlerts: [],
+    async prepare({ lab, exporters, createExporterOptions }) {
+      await exporters[2]?.stop('SIGTERM');
+      exporters[2] = new Exporter(
+        lab,
+        3,
+        createExporterOptions(lab, 3),
+        WITH_EMPTY_RUN,
+      );
+    },
+    async inject({ lab }) {
+      await lab.node(3).stop();
+      await sleep(90_000);
+      await lab.node(3).start();
     },
   },
   plannedExporterRestart: {

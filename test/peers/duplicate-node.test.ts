@@ -18,13 +18,16 @@ const encodeReport = (bootId: string, uptimeSeconds: number) =>
 const listDuplicateNodes = async () =>
   listProblems(await read())
     .filter(({ check }) => check.id === 'CorosyncDuplicateNode')
-    .map(({ labels }) => labels.node);
+    .map(
+      ({ labels, forSeconds }) =>
+        `${labels.node} ${forSeconds === Infinity ? 'suspected' : 'confirmed'}`,
+    );
 
 test.each([
   [
-    'a machine that booted while its node was still a member is a duplicate',
+    'a machine that booted while its node was still a member may be a replacement',
     60,
-    ['node2'],
+    ['node2 suspected'],
   ],
   ['a node that booted during its absence is not a duplicate', 20, []],
 ])('%s', async (_, uptimeSeconds, expected) => {
@@ -66,10 +69,24 @@ test('a copy that looked like a quick reboot is recognized when the original ret
   for (const [bootId, uptimeSeconds, expected] of [
     ['original', 5_000, []],
     ['copy', 2, []],
-    ['original', 5_010, ['node2']],
+    ['original', 5_010, ['node2 confirmed']],
   ] as const) {
     corosync.deliver(2, encodeReport(bootId, uptimeSeconds));
     await pass(5);
     expect(await listDuplicateNodes()).toEqual(expected);
   }
+});
+
+test('a suspicion refuses the reboot of other nodes, and the return of the original confirms it', async () => {
+  for (const bootId of ['original', 'copy']) {
+    corosync.deliver(2, encodeReport(bootId, 5_000));
+    await pass(1);
+    await read();
+  }
+  expect(listProblems(await read())).toMatchObject([
+    { severity: 'info', blocksRebootOf: 'others' },
+  ]);
+  corosync.deliver(2, encodeReport('original', 5_000));
+  await pass(1);
+  expect(await listDuplicateNodes()).toEqual(['node2 confirmed']);
 });

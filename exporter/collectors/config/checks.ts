@@ -18,6 +18,8 @@ import {
 
 const { defineCheck } = createCheckDefiners<ConfigCheckInputs>();
 
+const LOOPBACK_ADDRESS = /^(127\.[\d.]+|::1|localhost)$/;
+
 /** Fails when Corosync still runs on the local node, although corosync.conf no longer lists it. */
 export const CorosyncNodeNotConfigured = defineCheck({
   id: 'CorosyncNodeNotConfigured',
@@ -40,6 +42,34 @@ export const CorosyncNodeNotConfigured = defineCheck({
       { node: localNode.name },
       {
         cause: 'the node was removed from the nodelist, but Corosync still runs there',
+        command: `less ${COROSYNC_CONF_PATH}   # the alert reference has the fix`,
+      },
+    );
+  },
+});
+
+/** Fails when the only node has a loopback address, as in the corosync.conf that Debian installs. */
+export const CorosyncLoopbackOnly = defineCheck({
+  id: 'CorosyncLoopbackOnly',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: '{node} has only a loopback address',
+  impact: 'No other machine can join this cluster, so nothing can fail over.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  perInstance: true,
+  isLikelyCause: true,
+  needs: ['configuration'],
+  *find({ configuration: { nodes } }, check) {
+    const [node] = nodes;
+    if (nodes.length !== 1 || !node?.links.length) return;
+    if (!node.links.every(({ address }) => LOOPBACK_ADDRESS.test(address))) return;
+    yield createProblem(
+      check,
+      { node: node.name },
+      {
+        cause:
+          'it is the only node in corosync.conf, as in the file that the package installs',
         command: `less ${COROSYNC_CONF_PATH}   # the alert reference has the fix`,
       },
     );

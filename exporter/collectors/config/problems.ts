@@ -7,7 +7,7 @@ import {
 } from '../../corosync/problems/commands.ts';
 import type { CheckDefinition } from '../../model/check.ts';
 import { type Node, wrapCommandInSshIfRemote } from '../../model/node.ts';
-import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
+import { type ConfigAgreement, compareConfigHashes } from '../../model/peers.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
   needsCorosyncRestart,
@@ -53,7 +53,7 @@ export function* findNodesWithDifferingConfig(
 ): Iterable<Problem> {
   const { configuration, peerReports } = state;
   const compare = (a: Node, b: Node) =>
-    compareHashes(peerReports[a.id], peerReports[b.id]);
+    compareConfigHashes(peerReports[a.id], peerReports[b.id]);
   for (const [node, reference] of findOutliers(configuration.nodes, compare)) {
     const diff = formatConfigDiffCommand(node.id === state.localId ? reference : node);
     yield createProblem(
@@ -67,28 +67,13 @@ export function* findNodesWithDifferingConfig(
   }
 }
 
-/** 1 if two nodes run with equal settings, -1 if they do not, and 0 if that is unknown. */
-type Agreement = 1 | 0 | -1;
-
-/** Compares the hashes that both nodes send. A node can have either without the other. */
-function compareHashes(
-  a?: NodeReportSharedWithPeers,
-  b?: NodeReportSharedWithPeers,
-): Agreement {
-  const shared = (['configHash', 'knownKeysHash'] as const).filter(
-    (name) => a?.[name] !== undefined && b?.[name] !== undefined,
-  );
-  if (shared.length === 0) return 0;
-  return shared.every((name) => a?.[name] === b?.[name]) ? 1 : -1;
-}
-
 /**
  * Pairs each outlier with a node from which it differs, and with which more nodes agree. Both
  * hashes count together, because an outlier can win a tie among the senders of one hash.
  */
 function findOutliers(
   nodes: readonly Node[],
-  compare: (a: Node, b: Node) => Agreement,
+  compare: (a: Node, b: Node) => ConfigAgreement,
 ): ReadonlyMap<Node, Node> {
   const ranking = nodes
     .map((node) => ({

@@ -12,10 +12,11 @@ import {
   findOpenAbsence,
   isFailedStart,
 } from './departures.ts';
+import { findEndOfCleanStop } from './local-stops.ts';
 
 type Inputs = FinderInputs<
   'up' | 'localNodeName' | 'manager' | 'events' | 'time',
-  'outage' | 'localId' | 'offlineNode'
+  'outage' | 'localId' | 'offlineNode' | 'isExitHidden'
 >;
 
 /** Reports a local Corosync that does not respond, with what the node knows about the reason. */
@@ -33,7 +34,11 @@ export function* findCorosyncDown(
   yield createProblem(
     general.corosyncMayBeHealthy ? check.inaccessible : check.unresponsive,
     { node },
-    { cause: reset ? `${reset}; ${explanation}` : explanation, command },
+    {
+      cause: reset ? `${reset}; ${explanation}` : explanation,
+      command,
+      cleanStopEndedAt: findEndOfCleanStop(state),
+    },
   );
 }
 

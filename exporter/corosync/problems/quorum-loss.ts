@@ -11,11 +11,12 @@ import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import { hasVotequorumFlag, lacksQdeviceVote } from '../votequorum.ts';
 import { formatConfigDiffCommand, SEE_START_RUNBOOK } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
+import { findEndOfCleanStop } from './local-stops.ts';
 import { findIsolatingFault } from './own-network.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
 
 type Inputs = FinderInputs<
-  'quorum' | 'events' | 'manager' | 'localNodeName',
+  'quorum' | 'events' | 'manager' | 'localNodeName' | 'time',
   | 'configuration'
   | 'localId'
   | 'members'
@@ -25,6 +26,8 @@ type Inputs = FinderInputs<
   | 'localLinkFaults'
   | 'usuallyOff'
   | 'hasHadQuorum'
+  | 'isExitHidden'
+  | 'offlineNode'
 >;
 
 /** After a start of Corosync, knet can need about one token timeout to connect. */
@@ -112,7 +115,12 @@ export function* findQuorumLoss(
   yield createProblem(
     check,
     { node: state.localNodeName },
-    { cause: sentences.filter(Boolean).join('. '), command, forSeconds },
+    {
+      cause: sentences.filter(Boolean).join('. '),
+      command,
+      forSeconds,
+      cleanStopEndedAt: findEndOfCleanStop(state),
+    },
   );
 }
 

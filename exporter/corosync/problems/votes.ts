@@ -157,9 +157,14 @@ function canRunWithoutQuorum(
 
 function explainUnknownMargin(state: VoteCountState, nodeId: number): string {
   if (state.votes === undefined) return 'votequorum does not report the votes';
-  return countVotesWithoutNode(state, nodeId) === undefined
-    ? 'the current votes differ from those in corosync.conf'
-    : 'the quorum device uses master_wins, and does not report which node it prefers';
+  if (countVotesWithoutNode(state, nodeId) === undefined)
+    return 'the current votes differ from those in corosync.conf';
+  return hasVotequorumFlag(
+    state.votes,
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_MASTER_WINS,
+  )
+    ? 'the quorum device uses master_wins, and does not report which node it prefers'
+    : 'Corosync was reloaded before the exporter started, so cmap may not show the auto_tie_breaker_node that is in effect';
 }
 
 /**

@@ -3,6 +3,7 @@ import type { CmapEvent } from '../../../src/index.ts';
 import type { NamedStepExceptionGuard } from '../../util/exception-guard.ts';
 import { getFailureDetectionSeconds } from '../config.ts';
 import type { CorosyncSession } from '../session.ts';
+import type { CorosyncSnapshotReaderOptions } from '../snapshot-reader-options.ts';
 import type { CorosyncState } from '../state.ts';
 import type { TrackedCorosyncState } from '../tracked-state.ts';
 import { TOKEN_AGE_KEY } from './announcements.ts';
@@ -35,6 +36,7 @@ export class TotemProgressReader {
   readonly #session: CorosyncSession;
   readonly #tracked: TrackedCorosyncState;
   readonly #guard: NamedStepExceptionGuard;
+  readonly #doConfigsDiffer: () => boolean;
   readonly #meter: BlockedTimeMeter;
   readonly #tokenWait = new TokenWaitTracker();
   /** Undefined until Corosync has reported the token's age on the current connection. */
@@ -43,10 +45,10 @@ export class TotemProgressReader {
   #isBlockedTimeComplete = false;
 
   constructor(
-    session: CorosyncSession,
+    { session, guard, doConfigsDiffer }: CorosyncSnapshotReaderOptions,
     tracked: TrackedCorosyncState,
-    guard: NamedStepExceptionGuard,
   ) {
+    this.#doConfigsDiffer = doConfigsDiffer;
     this.#guard = guard;
     this.#session = session;
     this.#tracked = tracked;
@@ -155,6 +157,8 @@ export class TotemProgressReader {
     const tokenSeconds = configuration?.tokenTimeoutSeconds;
     const changeSeconds = getFailureDetectionSeconds({ configuration });
     if (tokenSeconds === undefined || changeSeconds === undefined) return undefined;
-    return { tokenMs: 1000 * tokenSeconds, changeMs: 1000 * changeSeconds };
+    // On an idle ring, the token rests for about a fifth of the timeout of the node that holds it.
+    const maxRestSeconds = this.#doConfigsDiffer() ? tokenSeconds : tokenSeconds / 2;
+    return { maxRestMs: 1000 * maxRestSeconds, changeMs: 1000 * changeSeconds };
   }
 }

@@ -6,7 +6,8 @@ const MAX_AGE_GROWTH_MS = 2 * TICK_MS;
 
 /** The timeouts of Totem that are in effect. */
 export interface TotemTimeouts {
-  readonly tokenMs: number;
+  /** Up to this age, the token may only be resting on an idle ring. */
+  readonly maxRestMs: number;
   /** The token timeout plus the consensus timeout. */
   readonly changeMs: number;
 }
@@ -77,8 +78,7 @@ export class TotemStateTracker {
 
   /** Returns for how long Totem is known to have been blocked up to the last tick. */
   getBlockedMs(timeouts: TotemTimeouts): number {
-    // On an idle ring, the token rests for about a fifth of its timeout.
-    const isWaiting = !this.#hasAgeJumped && this.#tokenAgeMs > timeouts.tokenMs / 2;
+    const isWaiting = !this.#hasAgeJumped && this.#tokenAgeMs > timeouts.maxRestMs;
     const gatherMs = this.#wasGatheringAtLastTick(timeouts) ? TICK_MS : 0;
     return Math.max(isWaiting ? this.#tokenAgeMs : 0, gatherMs);
   }

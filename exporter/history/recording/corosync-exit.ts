@@ -32,6 +32,11 @@ export class CorosyncExitDetector {
     );
   }
 
+  /** Whether Corosync has run without a visible PID file. */
+  get isExitHidden(): boolean {
+    return this.#hadPidFile === false;
+  }
+
   /** Resolves to whether Corosync is down after a clean exit. Call it on every read. */
   async hasStoppedCleanly({
     time,

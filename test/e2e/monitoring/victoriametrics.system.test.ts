@@ -118,5 +118,5 @@ test('vmalert notifies a loss of quorum, and then the interruption', async () =>
   lab.heal();
   await expect
     .poll(() => alertmanager.findDelivery('CorosyncQuorumInterrupted')?.annotations)
-    .toMatchObject({ summary: 'production: quorum was interrupted' });
+    .toMatchObject({ summary: 'production: each node has lost quorum' });
 });
