@@ -43,14 +43,9 @@ const play = (faults: readonly Fault[], settings: Partial<Timeline> = {}): Outco
 const listNames = ({ alerts }: Outcome): readonly string[] =>
   alerts.map(({ name }) => name);
 
-test('with scrapes at least every 30 s, the quorum alerts are right on a sample of random timelines', () => {
+test('the quorum alerts are right on a sample of random timelines', () => {
   const outcomes = testTimelines(RULES, SAMPLE);
-  const failures = outcomes.filter(({ violations }) => violations.length > 0);
-  expect(failures.filter(({ timeline }) => timeline.scrapeInterval <= 30)).toEqual([]);
-  // In one timeline, a scrape a minute falls between a node's boot and its return to the cluster.
-  expect(failures.flatMap(({ violations }) => violations)).toMatchObject([
-    { kind: 'false', subject: 'CorosyncQuorumLost' },
-  ]);
+  expect(outcomes.flatMap(({ violations }) => violations)).toEqual([]);
   expect(outcomes.flatMap(({ pageDelays }) => pageDelays).length).toBeGreaterThan(5);
 });
 

@@ -12,10 +12,14 @@ let lab: Lab | undefined;
 afterAll(() => lab?.down());
 
 /** Publishes guests on node1 whose replication has never run, which only node1 can know. */
-function publishBlockedGuests(runDirectory: string): void {
+function publishBlockedGuests(runDirectory: string, nodeid: number): void {
   const ids = Array.from({ length: GUEST_COUNT }, (_, i) => 10_000 + i);
   const files = {
     ...status(Object.fromEntries(ids.map((id) => [`vm:${id}`, started('node1')]))),
+    replicas: [
+      `node${nodeid}`,
+      ...(nodeid === 1 ? ids.map((id) => `${id} node2 never failed`) : []),
+    ].join('\n'),
     'storage.cfg': 'zfspool: tank\n',
     'replication.cfg': ids
       .flatMap((id) => [2, 3].map((to) => `local: ${id}-${to}\n\ttarget node${to}\n`))
@@ -33,7 +37,7 @@ test.runIf(hasGitHistory())(
   'a report of many datagrams reaches the exporters of both releases, also after a restart',
   async () => {
     lab = await Lab.up({ nodes: 3 });
-    for (const { runDir } of lab.nodes) publishBlockedGuests(runDir);
+    for (const { runDir, nodeid } of lab.nodes) publishBlockedGuests(runDir, nodeid);
     const releases = ['current', 'current', LATEST_RELEASE] as const;
     const exporters = await Exporter.startOnAllNodes(
       lab,

@@ -83,7 +83,7 @@ test('old losses of quorum raise no alert after a gap in the scrapes', async () 
   };
   await expect
     .poll(() => listClusters('{cluster=~"calm|flapping"}'), { interval: 1_000 })
-    .toHaveLength(10);
+    .toHaveLength(8);
 
   const firing = [];
   for (const { alert, expr } of readRules('config/alerts.yml'))
