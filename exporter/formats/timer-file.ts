@@ -11,6 +11,7 @@ export interface ProblemWithDuration {
 
 /** How long a problem had lasted when the exporter last saved the alert timers. */
 export interface SavedFailingCheckDuration {
+  readonly checkId: string;
   /** The result of `getProblemKey()`. */
   readonly key: string;
   readonly activeSeconds: number;
@@ -47,6 +48,7 @@ export function parseAlertTimerFile(
     const key = getProblemKey({ check: { id }, labels: Object(labels) });
     // JSON has no Infinity. Such a timer continues, so that it counts once the check is unmuted.
     return {
+      checkId: id,
       key,
       activeSeconds,
       forSeconds: Number.isFinite(forSeconds) ? forSeconds : 0,

@@ -38,6 +38,8 @@ export const isOldEnoughToRestore = (activeSeconds: number): boolean =>
 
 /** Keeps the alert timers in the file `problems`, so that they survive a restart. */
 export class AlertTimerStore {
+  /** The IDs of the checks whose timers were in the file. */
+  readonly savedCheckIds: ReadonlySet<string>;
   readonly #file: string;
   readonly #loadedAt = getSeconds();
   readonly #restored: Map<string, SavedFailingCheckDuration>;
@@ -52,6 +54,7 @@ export class AlertTimerStore {
     const timers = readTimers(this.#file).filter(({ activeSeconds }) =>
       isOldEnoughToRestore(activeSeconds),
     );
+    this.savedCheckIds = new Set(timers.map(({ checkId }) => checkId));
     this.#restored = new Map(timers.map((timer) => [timer.key, timer]));
   }
 

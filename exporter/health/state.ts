@@ -24,8 +24,15 @@ export interface ClusterSnapshot extends CollectedState {
   readonly collectorErrors: Readonly<Record<string, string>>;
   /** The inputs that were too large to be processed completely in this read. */
   readonly exceededLimits?: readonly ExceededInputLimit[];
+  readonly beforeRestart?: ChecksBeforeRestart | undefined;
   /** The time that each collector took to read its component, by the collector's name. */
   readonly collectorSeconds: Readonly<Record<string, number>>;
+}
+
+/** The checks that were failing when the exporter last restarted. */
+export interface ChecksBeforeRestart {
+  readonly checkIds: ReadonlySet<string>;
+  readonly secondsAgo: number;
 }
 
 /** The settings of exporter.yml that affect the health checks. */

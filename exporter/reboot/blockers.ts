@@ -14,6 +14,7 @@ import type { ExporterRebootBlocker, ExporterRebootQuestion } from './question.t
 import { changedFilesBlocker, corosyncTestBlocker } from './rejoin.ts';
 import { unknownChecksBlocker } from './unknown-checks.ts';
 import { unknownNodeBlocker } from './unknown-node.ts';
+import { unwatchedLinksBlocker } from './unwatched-links.ts';
 import { combineVerdicts } from './verdicts.ts';
 
 /** Announces the services that are pinned to the node, and stop with it. */
@@ -44,6 +45,7 @@ export const rebootBlockers: readonly ExporterRebootBlocker[] = [
   participationBlocker,
   failedRefreshBlocker,
   cephBlocker,
+  unwatchedLinksBlocker,
   unknownChecksBlocker,
 ];
 

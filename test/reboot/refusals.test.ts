@@ -76,6 +76,18 @@ const cases: Readonly<
     'permanent',
     { cluster: { keyFile: { path: '/key', hasChanged: true } } },
   ],
+  LinksNotYetMeasured: [
+    'unknown',
+    'waits',
+    {
+      cluster: {
+        beforeRestart: {
+          checkIds: new Set(['CorosyncNetworkTrouble']),
+          secondsAgo: 590,
+        },
+      },
+    },
+  ],
   LockUnavailable: ['harmful', 'permanent', { joinsGroups: false }],
   RefreshFailed: ['unknown', 'waits', { refreshFailures: ['No reply.'] }],
   CephDaemonsUnknown: [
@@ -126,7 +138,11 @@ const componentSituations: readonly Situation[] = [
   },
 ];
 /** The subjects of the blockers that only announce. */
-const NEVER_REFUSING = ['the guests of Proxmox VE', 'the pinned services'];
+const NEVER_REFUSING = [
+  'the guests of Proxmox VE',
+  'the pinned services',
+  'the DRBD module',
+];
 
 const buildState = ({ cluster }: Situation): ClusterState =>
   buildCluster({ groups: [], ...cluster });
@@ -235,6 +251,14 @@ test('with --accept-unknown, missing evidence no longer withholds the steps', ()
     unproven: [expect.stringContaining('key')],
   });
   expect(formatRebootAnswer(accepted)).not.toContain('add --accept-unknown');
+});
+
+test.each([
+  ['CorosyncNetworkTrouble', 600],
+  ['CorosyncLinkSlow', 0],
+])('a saved %s refuses no reboot %i s after the restart', (id, secondsAgo) => {
+  const beforeRestart = { checkIds: new Set([id]), secondsAgo };
+  expect(decideReboot(buildState({ cluster: { beforeRestart } })).yes).toBe(true);
 });
 
 test('every code of a blocker has a case', () => {

@@ -9,6 +9,7 @@ import * as checks from './checks.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';
 import { DRBD_PROC_FILE, DrbdStatusReader } from './reader.ts';
+import { nextKernelBlocker } from './reboot-blocker.ts';
 import { warnIfFailoverLacksUpToDateReplica } from './service-data.ts';
 import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 
@@ -35,7 +36,7 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
       ['DRBD', 'drbd-status', 'DRBD status'],
       listLabelValues,
     ),
-  reboot: { productName: 'DRBD', blockers: [] },
+  reboot: { productName: 'DRBD', blockers: [nextKernelBlocker] },
 };
 
 /**

@@ -110,11 +110,44 @@ const isClient = (connection: DrbdsetupConnectionJson): boolean =>
   connection.peer_devices.every((device) => device['peer-client']);
 
 /** Whether the local node knows that no disconnected node has written to the resource. */
-const canRuleOutUnseenWrites = (status: DrbdsetupResourceJson): boolean =>
-  status.role === 'Primary' ||
-  status.connections.some((peer) => peer['peer-role'] === 'Primary') ||
-  status.connections.every((peer) => isConnected(peer) || isClient(peer)) ||
-  (!!status.votes && status.devices.every(({ quorum }) => quorum));
+function canRuleOutUnseenWrites({
+  role,
+  connections,
+  devices,
+  votes,
+}: DrbdsetupResourceJson): boolean {
+  const isQuorate = devices.every(({ quorum }) => quorum);
+  const disconnected = connections.filter((peer) => !isConnected(peer));
+  // A primary keeps its role without quorum, while the majority can have another one.
+  const isOutvoted =
+    !!votes && !isQuorate && 2 * disconnected.length > connections.length + 1;
+  const seesPrimary =
+    role === 'Primary' || connections.some((peer) => peer['peer-role'] === 'Primary');
+  return (
+    (seesPrimary && !isOutvoted) ||
+    disconnected.every(isClient) ||
+    (!!votes && isQuorate)
+  );
+}
+
+/**
+ * Whether the out-of-sync counters of a volume show writes that the peers lack. DRBD 9 does not clear
+ * the counter between two secondaries for blocks that both have received from the primary. So a
+ * secondary believes it only if it has refused, and is ahead of, every replica that it cannot see.
+ */
+function areCountersReliable(
+  volume: number,
+  { status, peersByVolume, mayHaveMissedWrites }: ResourceContext,
+): boolean {
+  if (status.role === 'Primary') return !mayHaveMissedWrites;
+  if (!mayHaveMissedWrites || status.votes) return false;
+  return (peersByVolume.get(volume) ?? []).every(
+    ({ connection, device }) =>
+      isConnected(connection) ||
+      device['peer-client'] ||
+      (classifyConnection(connection) === 'standAlone' && device['out-of-sync'] > 0),
+  );
+}
 
 function parseLocalReplica(
   { volume, 'disk-state': diskState, since }: DrbdsetupDeviceJson,
@@ -142,17 +175,19 @@ function parseLocalReplica(
 function parsePeerReplica(
   peer: PeerVolume,
   isLocalUpToDate: boolean,
-  { status, localNode, mayHaveMissedWrites }: ResourceContext,
+  context: ResourceContext,
 ): VolumeReplica {
+  const { status, localNode, mayHaveMissedWrites } = context;
   const { volume, node, device, connection } = peer;
   const { 'peer-disk-state': diskState, 'replication-state': replication } = device;
-  // Only the primary's counter is reliable: DRBD 9 does not clear the counter between two
-  // secondaries for blocks that both have received from the primary.
   const isOutOfSync =
-    status.role === 'Primary' && isLocalUpToDate && device['out-of-sync'] > 0;
+    isLocalUpToDate &&
+    device['out-of-sync'] > 0 &&
+    areCountersReliable(volume, context);
   // An online verification marks blocks as out of sync, but does not repair them.
   const hasMismatch =
     isOutOfSync &&
+    status.role === 'Primary' &&
     isConnected(connection) &&
     diskState === 'UpToDate' &&
     IDLE_STATES.has(replication);

@@ -42,6 +42,8 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
         ...details,
         forSeconds: status.lacksPeerReport ? Infinity : undefined,
       });
+    case 'unreported':
+      return createProblem(checks.ProxmoxFailoverUnknown, labels, details);
     case 'stopped':
     case 'error':
       return createProblem(checks.ProxmoxGuestDown[kind], labels, details);

@@ -1,11 +1,12 @@
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import {
+  formatLrmStatusCommand,
   formatStorageStatusCommand,
   HA_STATUS_COMMAND,
   SEE_GUEST_RUNBOOK,
 } from './commands.ts';
 import type { GuestFailoverPredictions } from './failover.ts';
-import { isGuestRequestedToRun } from './queries.ts';
+import { isGuestRequestedToRun, isRunStateUnknown } from './queries.ts';
 import { diagnoseInactiveLrm, GUEST_IN_ERROR_STATE } from './recovery.ts';
 import type {
   CauseAndSuggestedCommand,
@@ -24,6 +25,8 @@ export type GuestStatus =
     })
   /** It counts as running, but its node cannot reach the storage of one of its disks. */
   | (CauseAndSuggestedCommand & { readonly kind: 'storageLost' })
+  /** Nothing current says whether it runs. */
+  | (CauseAndSuggestedCommand & { readonly kind: 'unreported' })
   /** It should run, but does not. These are the variants of ProxmoxGuestDown. */
   | (CauseAndSuggestedCommand & {
       readonly kind: 'stopped' | 'error' | 'starting' | 'relocating';
@@ -50,6 +53,12 @@ export function determineGuestStatus(
     return { ...diagnoseFailedGuest(guest), kind: 'error' };
   if (!host?.online || guest.state === 'fence')
     return { ...diagnoseNodeFailure(guest, host, blocker), kind: 'stopped' };
+  if (isRunStateUnknown(guest, input.nodes))
+    return {
+      kind: 'unreported',
+      cause: `neither pve-ha-lrm nor pvestatd on ${guest.node} reports whether the guest runs`,
+      command: formatLrmStatusCommand(guest.node),
+    };
   if (guest.running && guest.lostStorage !== undefined)
     return {
       kind: 'storageLost',

@@ -10,6 +10,7 @@ import {
   isGuestRequestedToRun,
   isGuestRunningOnOnlineNode,
   isHaInUse,
+  isRunStateUnknown,
 } from './queries.ts';
 import type {
   CorosyncStateWithProxmox,
@@ -73,7 +74,7 @@ export const proxmoxMetrics: readonly MetricDefinition<CorosyncStateWithProxmox>
   {
     name: 'proxmox_ha_failover_ready',
     type: 'gauge',
-    help: '1 if the HA guest would start on another node if this node failed now, else 0.',
+    help: '1 if the HA manager would try to start the guest on another node if this node failed now, and no obstacle is known, else 0.',
     labelNames: ['guest', 'node'],
     read: (cluster) => {
       const state = getStatusIfAvailable(cluster.proxmox);
@@ -114,7 +115,9 @@ interface LocalView {
 const listRunningSamples = memoizeByIdentityAndDeepEquality(
   (guests: readonly HaGuest[], { nodes, localName }: LocalView): readonly Sample[] =>
     guests
-      .filter(isGuestRequestedToRun)
+      .filter(
+        (guest) => isGuestRequestedToRun(guest) && !isRunStateUnknown(guest, nodes),
+      )
       .filter(
         (guest) =>
           guest.node === localName || !isGuestRunningOnOnlineNode(guest, nodes),

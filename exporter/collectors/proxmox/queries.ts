@@ -25,6 +25,20 @@ export const isGuestRunningOnOnlineNode = (
 ): boolean =>
   guest.running && nodes.some(({ name, online }) => online && name === guest.node);
 
+/**
+ * Whether only an old record says that a guest runs, as after a boot of its node without the
+ * daemons of Proxmox VE: neither pvestatd nor the LRM there confirms it.
+ */
+export const isRunStateUnknown = (
+  guest: HaGuest,
+  nodes: readonly ProxmoxNode[],
+): boolean =>
+  guest.running &&
+  guest.isUnreported === true &&
+  nodes.some(
+    ({ name, online, isLrmActive }) => name === guest.node && online && !isLrmActive,
+  );
+
 const OUT_OF_SERVICE_STATES: ReadonlySet<string> = new Set([
   'maintenance',
   'shutdown',

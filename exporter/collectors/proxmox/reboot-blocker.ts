@@ -23,7 +23,6 @@ function announceGuests(
 ): RebootVerdict {
   const unmanagedGuests = countGuestsOutsideHaOnNode(state, node);
   const isUnknown = state.proxmox.isInstalled && unmanagedGuests === undefined;
-  const notChecked = isUnknown ? ['the number of guests outside HA'] : [];
   const guestIds = new Set(state.proxmox.status?.guests.map(({ id }) => id));
   // The HA manager's choice of a node depends on the load at that time.
   const services = manager.services
@@ -39,6 +38,14 @@ function announceGuests(
           `${node.name} enters HA maintenance mode before the reboot, or shutdown_policy is migrate. Otherwise its guests stop with it`,
         ]
       : [];
+  const notChecked = [
+    ...(isUnknown ? ['the number of guests outside HA'] : []),
+    ...(services.length > 0
+      ? [
+          'the memory, bridges, CPU type and ISO images that the guests need on other nodes',
+        ]
+      : []),
+  ];
   return { kind: 'safe', services, assumptions, unmanagedGuests, notChecked };
 }
 

@@ -56,6 +56,9 @@ export function simulateRecoveryAfterNodeFailure(
   const candidates = survivors.filter(
     (node) => !isMaintenanceOrShutdownState(node.state) && node.state !== 'fence',
   );
+  const inMaintenance = survivors.filter((node) =>
+    isMaintenanceOrShutdownState(node.state),
+  );
   const index = indexGuests(state.guests, state.rules);
   const occupancy = new AffinityGroupGuestCountsByNode(index.occupancy);
   const clusterBlocker = findClusterBlocker(state, survivors, candidates);
@@ -67,7 +70,21 @@ export function simulateRecoveryAfterNodeFailure(
         cause: `the guest is in the freeze state until pve-ha-lrm on ${failedNode} is back`,
         command: HA_STATUS_COMMAND,
       };
-    return placeGuest(guest, candidates, index, occupancy);
+    const isMaintenanceDecisive =
+      inMaintenance.length > 0 &&
+      !placeGuest(
+        guest,
+        [...candidates, ...inMaintenance],
+        index,
+        new AffinityGroupGuestCountsByNode(occupancy),
+      );
+    const blocker = placeGuest(guest, candidates, index, occupancy);
+    return blocker && isMaintenanceDecisive
+      ? {
+          cause: `${describeModes(inMaintenance)}, and ${blocker.cause}`,
+          command: HA_STATUS_COMMAND,
+        }
+      : blocker;
   };
 
   // The guests of nodes that failed earlier are recovered first, and can take up a node.
@@ -143,11 +160,13 @@ function findClusterBlocker(
   if (names.length === 0)
     return { cause: 'no other node is online', command: 'pvecm nodes' };
   if (candidates.length > 0) return undefined;
-  const modes = [...new Set(survivors.map(({ state }) => state))].join(' or ');
-  return {
-    cause: `${formatListWithIsOrAre(names)} in ${modes} mode`,
-    command: HA_STATUS_COMMAND,
-  };
+  return { cause: describeModes(survivors), command: HA_STATUS_COMMAND };
+}
+
+/** Says which mode keeps nodes from taking guests, such as "node3 is in maintenance mode". */
+function describeModes(nodes: readonly ProxmoxNode[]): string {
+  const modes = [...new Set(nodes.map(({ state }) => state))].join(' or ');
+  return `${formatListWithIsOrAre(nodes.map(({ name }) => name))} in ${modes} mode`;
 }
 
 /**

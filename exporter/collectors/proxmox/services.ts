@@ -83,6 +83,8 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
         failover: 'unknown',
         ...details,
       };
+    case 'unreported':
+      return { level: 'unknown', text: 'state unknown', ...details };
     case 'storageLost':
       return { level: 'bad', text: 'on an inactive storage', ...details };
     case 'stopped':

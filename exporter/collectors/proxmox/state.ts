@@ -116,6 +116,8 @@ export interface HaGuest {
   /** The state in ha/resources.cfg: started, stopped or disabled. */
   readonly requestedState: string;
   readonly running: boolean;
+  /** The guest's node has no current report of its run state. */
+  readonly isUnreported?: boolean;
   /**
    * The status that the guest's node reports, such as `io-error`, unless it is `running`.
    * `deleted` means that the guest's configuration is gone.

@@ -53,6 +53,7 @@ test.each<
     ),
     '',
     'DrbdBlocked',
+    'DrbdCopyOld.uncertain node1',
     'DrbdCopyOld.disconnected node2',
     'DrbdCopyOld.disconnected node3',
   ],

@@ -42,6 +42,34 @@ const findProblem = (resource: object) =>
 test.each<DrbdScenario>([
   ['connected replicas are healthy', buildDrbdResource({ node2: {} }), 0],
   [
+    'a split brain is critical without a primary too',
+    buildDrbdResource({ node2: standAlone, node3: standAlone }, secondary),
+    2,
+    'DrbdNoCompleteCopy.splitBrain',
+    'DrbdCopyOld.uncertain node1',
+  ],
+  [
+    'a secondary that was disconnected by hand does not believe its counter for another secondary',
+    buildDrbdResource(
+      { node2: { connection: 'StandAlone' }, node3: standAlone },
+      secondary,
+    ),
+    1,
+    'DrbdCopyOld.uncertain node1',
+  ],
+  [
+    'a primary that the majority has left behind does not call the other replicas old',
+    buildDrbdResource(
+      { node2: standAlone, node3: standAlone },
+      { votes: 'majority', quorum: false },
+    ),
+    2,
+    'DrbdBlocked',
+    'DrbdCopyOld.uncertain node1',
+    'DrbdCopyOld.disconnected node2',
+    'DrbdCopyOld.disconnected node3',
+  ],
+  [
     'a disconnected peer is outdated once the primary has written',
     buildDrbdResource({ node2: { ...behind, since } }),
     1,

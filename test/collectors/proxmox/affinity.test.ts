@@ -28,7 +28,8 @@ describe('resource affinity', () => {
     expect(findStatus([1, 1, 3], rules)?.text).toBe('can fail over');
     expect(findStatus([1, 1, 3], rules, node2InMaintenance)).toMatchObject({
       text: 'cannot fail over',
-      reason: 'negative affinity with vm:102 excludes every eligible node',
+      reason:
+        'node2 is in maintenance mode, and negative affinity with vm:102 excludes every eligible node',
     });
   });
 
@@ -59,7 +60,8 @@ describe('node affinity', () => {
     expect(findStatus([1], rules)?.text).toBe('can fail over');
     expect(findStatus([1], rules, node2InMaintenance)).toMatchObject({
       text: 'cannot fail over',
-      reason: 'the HA rule n100 allows the guest only on node1 and node2',
+      reason:
+        'node2 is in maintenance mode, and the HA rule n100 allows the guest only on node1 and node2',
     });
   });
 

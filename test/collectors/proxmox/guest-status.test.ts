@@ -34,6 +34,16 @@ test.each<Case>([
     expected: [NOT_READY, 'node2 and node3 are in maintenance mode'],
   },
   {
+    title: 'the maintenance comes before the affinity rule that it makes decisive',
+    service: running,
+    lrms: { node3: { mode: 'maintenance' } },
+    files: {
+      'ha/rules.cfg':
+        'node-affinity: two\n\tnodes node1,node3\n\tresources vm:100\n\tstrict 1\n',
+    },
+    expected: [NOT_READY, 'node3 is in maintenance mode, and the HA rule two allows'],
+  },
+  {
     title: 'a node whose LRM restarts is not in maintenance',
     service: running,
     lrms: { node2: { mode: 'restart' }, node3: { mode: 'restart' } },
@@ -216,3 +226,16 @@ test('a guest in the error state may have to return to the node with its local d
     },
   ]);
 });
+
+test.each([
+  ['vm:100 node1', 0, 'state unknown'],
+  ['vm:100 node1 running', 0, 'can fail over'],
+  ['vm:100 node1', undefined, 'can fail over'],
+])(
+  'with the report "%s" and the LRM timestamp %s, a guest has the status "%s"',
+  (guests, timestamp, text) => {
+    const lrms = timestamp === undefined ? {} : { node1: { timestamp } };
+    const { services } = assess({ ...status({ 'vm:100': running }, {}, lrms), guests });
+    expect(services[0]?.status.text).toBe(text);
+  },
+);

@@ -32,7 +32,8 @@ interface PingInterval extends PingCounts {
 const CONFIRMING_READINGS = 3;
 /** A replugged cable loses pings once, and a restarting switch often twice. */
 const MIN_LOSS_EPISODES = 3;
-const LOSS_RATIO_LOOKBACK_SECONDS = 10 * MINUTE_SECONDS;
+/** The period of the loss ratio. */
+export const LOSS_RATIO_LOOKBACK_SECONDS: number = 10 * MINUTE_SECONDS;
 const RECENT_LOSS_SECONDS = 45;
 const PRUNE_EVERY_READINGS = 8;
 /** Until its path MTU discovery has finished, knet assumes IPv4's minimum, less headers. */

@@ -86,6 +86,7 @@ function listGuests(
         state: service.state,
         running: isRunning(id, service, manager, condition),
         condition: condition === 'running' ? undefined : condition,
+        ...(conditions.has(id) && !condition && { isUnreported: true }),
         maintenanceNode: service.maintenance_node,
         failedNodes: service.failed_nodes ?? [],
         lostStorage: lostStorageByGuestId.get(id),
