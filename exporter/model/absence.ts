@@ -112,9 +112,10 @@ interface PhraseWords extends Absence {
 }
 
 function describeFencing(words: PhraseWords): string {
-  const { nodes, was, kind, fencedBy, wasFencedLater } = words;
+  const { nodes, was, kind, fencedBy, wasFencedLater, wasUnseen } = words;
   if (!wasFencedLater) return `${nodes} ${was} fenced by ${fencedBy}`;
-  const left = kind === 'shutDown' || kind === 'left' ? 'left' : 'left unexpectedly';
+  const left =
+    kind === 'shutDown' || kind === 'left' || wasUnseen ? 'left' : 'left unexpectedly';
   return `${nodes} ${left}, and ${was} fenced later by ${fencedBy}`;
 }
 
@@ -127,7 +128,7 @@ const PHRASES = {
   fencedAfterFailure: (words) =>
     `${describeFencing(words)} after ${words.failedResource} failed there`,
   fencedOnRequest: (words) =>
-    `${describeFencing(words)} on a request from ${words.requestedOn}`,
+    `${describeFencing(words)} after a request from ${words.requestedOn}`,
   terminated: (words) => `${describeFencing(words)} on request`,
   stoppedAndFenced: ({ nodes, was, fencedBy }) =>
     `Corosync stopped on ${nodes}, which ${was} fenced by ${fencedBy}`,
@@ -139,7 +140,7 @@ const PHRASES = {
     `${nodes} ${was} probably reset by ${its} watchdog`,
   isolatedAndReset: ({ nodes, was }) =>
     `${nodes} ${was} isolated, then reset or lost power`,
-  crashed: ({ nodes }) => `${nodes} crashed or lost power`,
+  crashed: ({ nodes }) => `${nodes} probably crashed or lost power`,
   isolated: ({ nodes, was }) => `${nodes} ${was} isolated`,
   lostContact: ({ nodes, count, equalPartition = [] }) => {
     const sides = [nodes, formatList(equalPartition.map(({ name }) => name))].sort();
@@ -147,7 +148,7 @@ const PHRASES = {
       ? `${sides.join(' and ')} lost contact with each other`
       : sides.join(' lost contact with ');
   },
-  paused: ({ nodes }) => `Corosync on ${nodes} was paused`,
+  paused: ({ nodes }) => `Corosync on ${nodes} was probably paused`,
   corosyncExited: ({ nodes }) => `${nodes} left because Corosync exited`,
   leftUnexpectedly: ({ nodes }) => `${nodes} left unexpectedly`,
   left: ({ nodes }) => `${nodes} left`,
@@ -213,7 +214,7 @@ function findReason(absence: Absence): AbsenceReason {
     if (absence.wasWatchdogDue) return 'watchdogReset';
     return ownRecord === 'isolated' ? 'isolatedAndReset' : 'crashed';
   }
-  if (kind !== 'isolated') return kind;
+  if (kind !== 'isolated') return absence.wasUnseen ? 'left' : kind;
   if (ownRecord === 'paused' || ownRecord === 'corosyncExited') return ownRecord;
   if (absence.equalPartition) return 'lostContact';
   // Versions before 0.6.0 stored only their conclusion, without `ownRecord`.
@@ -250,7 +251,7 @@ function describeObservation(
     case 'lostContact':
       return `both sides kept running${links ? ` after ${links}` : ''}, and the fault can be on either side or between them`;
     case 'paused':
-      return 'it was not running, like a paused virtual machine';
+      return 'it seems not to have run, like a paused virtual machine';
     case 'corosyncExited':
       return 'Corosync was not shut down cleanly, and has been restarted';
     case 'crashed': {

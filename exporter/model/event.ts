@@ -274,3 +274,6 @@ export function getEventImportance(event: ClusterEvent): number {
       return event.severity === 'critical' ? 4 : 3;
   }
 }
+
+/** An incident ends after this long without an event. */
+export const QUIET_PERIOD_MS = 600_000;

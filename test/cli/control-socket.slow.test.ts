@@ -1,6 +1,5 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { chownSync, existsSync, mkdtempSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { chownSync, existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, test, vi } from 'vitest';
@@ -13,8 +12,6 @@ import { findUsableStateDirectory } from '../../exporter/cli/serve/state-directo
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
-
-vi.mock('node:fs/promises', { spy: true });
 
 const createDirectory = () => mkdtempSync(join(tempDir, 'state-'));
 
@@ -63,7 +60,13 @@ describe('may-reboot', () => {
   const getOutput = async (yes: boolean, reason: string) =>
     (
       await run(
-        await serve({ 'may-reboot': async () => ({ yes, reason }) }),
+        await serve({
+          'may-reboot': async () => ({
+            yes,
+            reason,
+            ...(!yes && { permanent: false }),
+          }),
+        }),
         'may-reboot',
       )
     ).stdout;
@@ -116,7 +119,7 @@ describe('may-reboot', () => {
       'may-reboot': async (node) => ({
         yes: false,
         reason: 'No.',
-        ...(node === 'node2' && { permanent: true }),
+        permanent: node === 'node2',
       }),
     });
     for (const node of ['node1', 'node2']) {
@@ -151,8 +154,9 @@ describe('the state directory of the server', () => {
   });
 
   test('is not STATE_DIRECTORY if another exporter is using that', async () => {
-    const directory = await serve({});
+    const directory = createDirectory();
     vi.stubEnv('STATE_DIRECTORY', directory);
+    expect(await findUsableStateDirectory()).toBe(directory);
     const warn = vi.spyOn(log, 'warn').mockReturnValue();
     expect(await findUsableStateDirectory(createDirectory())).toBeUndefined();
     expect(warn.mock.lastCall?.[1]).toEqual({
@@ -172,9 +176,12 @@ describe('the state directory of the server', () => {
   });
 
   test('is STATE_DIRECTORY if its disk hangs', async () => {
-    vi.mocked(stat).mockReturnValueOnce(new Promise(() => {}));
-    vi.stubEnv('STATE_DIRECTORY', tempDir);
-    expect(await findUsableStateDirectory()).toBe(tempDir);
+    // Opening a FIFO blocks until it has a writer.
+    const fifo = join(createDirectory(), 'fifo');
+    spawnSync('mkfifo', [fifo]);
+    vi.stubEnv('STATE_DIRECTORY', fifo);
+    expect(await findUsableStateDirectory()).toBe(fifo);
+    writeFileSync(fifo, '');
   });
 
   test('is otherwise the default directory', async () => {
@@ -188,10 +195,12 @@ describe('the state directory of the server', () => {
     });
   });
 
-  test('is not taken from a running exporter', async () => {
-    expect(await selectWithoutVariable(await serve({}))).toEqual({
-      reason: 'another exporter is using it',
-    });
+  test('goes to only one of two exporters that start together', async () => {
+    const directory = createDirectory();
+    const results = await Promise.all(
+      [1, 2].map(() => selectWithoutVariable(directory)),
+    );
+    expect(results.filter((each) => each.directory)).toHaveLength(1);
   });
 
   test.runIf(process.getuid?.() === 0)('is not taken from another user', async () => {

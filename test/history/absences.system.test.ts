@@ -129,7 +129,7 @@ const scenarios: Record<string, Scenario> = {
       await site.lab.waitForMembership(1, [1, 2]);
       await bootNodes(site, 3);
     },
-    title: /^node3 crashed or lost power$/,
+    title: /^node3 probably crashed or lost power$/,
   },
   'a pause': {
     async run(site) {
@@ -142,7 +142,7 @@ const scenarios: Record<string, Scenario> = {
       lab.node(3).thaw();
       getExporter(site, 3).process.kill('SIGCONT');
     },
-    title: /^Corosync on node3 was paused$/,
+    title: /^Corosync on node3 was probably paused$/,
   },
   'an isolation during which the exporter gets no CPU time': {
     async run(site) {
@@ -166,7 +166,7 @@ const scenarios: Record<string, Scenario> = {
       await cutPower(site, ...ALL);
       await bootNodes(site, ...ALL);
     },
-    title: /^All 3 nodes crashed or lost power$/,
+    title: /^All 3 nodes probably crashed or lost power$/,
   },
 };
 

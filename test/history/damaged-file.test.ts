@@ -1,6 +1,7 @@
 import {
   existsSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   truncateSync,
   writeFileSync,
@@ -9,6 +10,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
+import { loadHistoryFile } from '../../exporter/history/storing/load-file.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { log } from '../../exporter/util/log.ts';
@@ -94,6 +96,23 @@ test.each([
   ['format 1', readFileSync('test/contracts/stored-data/history-1-reboots', 'utf8')],
 ])('a file with %s is not damaged', async (_, text) => {
   expect(await load(text)).toMatchObject({ isSetAside: false, warnings: 0 });
+});
+
+test('a second damage does not overwrite the copy of the first, and a restart adds no copy', async () => {
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const directory = mkdtempSync(join(tempDir, 'state-'));
+  const file = join(directory, 'story');
+  const texts = ['first', 'second', 'second'].map(
+    (word) => `${HEADER}\n${word}${PAUSE}`,
+  );
+  for (const text of texts) {
+    writeFileSync(file, text);
+    await loadHistoryFile(file);
+  }
+  const copies = readdirSync(directory).filter((name) => name !== 'story');
+  expect(copies.map((name) => readFileSync(join(directory, name), 'utf8'))).toEqual(
+    texts.slice(0, 2),
+  );
 });
 
 test('the status page renders, whatever value a key of a valid line has', () => {

@@ -69,9 +69,9 @@ test.each<[string, ClusterEvent[], string]>([
       { ...fenced, requestedOn: 'node2' },
       { ...fenced, ...at(-30), kind: 'fencingFailed' },
     ],
-    ' on a request from node2',
+    ' after a request from node2',
   ],
-  ['a request', [{ ...fenced, requestedOn: 'node2' }], ' on a request from node2'],
+  ['a request', [{ ...fenced, requestedOn: 'node2' }], ' after a request from node2'],
 ])(
   'a fencing after %s has only the reason that the events show',
   (_, events, reason) => {

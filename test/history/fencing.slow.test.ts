@@ -98,7 +98,7 @@ test.each([
   ],
   [
     'stonith_admin.7',
-    /^node3, which left at .* UTC, was fenced by node2 on a request from node1 /,
+    /^node3, which left at .* UTC, was fenced by node2 after a request from node1 /,
     /^stonith_admin --history node3 --verbose {3}#/,
   ],
 ])(
@@ -116,7 +116,7 @@ test.each([
 );
 
 test.each([
-  ['stonith_admin.8', 'node3 was fenced by node2 on a request from node1'],
+  ['stonith_admin.8', 'node3 was fenced by node2 after a request from node1'],
   ['stonith-api.8', 'node3 was fenced by node2'],
 ])(
   "all nodes give the same reason if a request of %s joins the controller's",

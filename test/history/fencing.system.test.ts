@@ -78,7 +78,7 @@ const scenarios: Record<string, Scenario> = {
       site.lab.spawn(2, 'stonith_admin', ['--reboot', 'node3'], { stdio: 'ignore' });
       await fenceNode3(site);
     },
-    text: 'node3 was fenced by node[12] on a request from node2',
+    text: 'node3 was fenced by node[12] after a request from node2',
     command: /^stonith_admin --history node3/,
   },
   'the attribute terminate, which crm node fence sets': {

@@ -41,8 +41,8 @@ const listIncidents = (events, idsToday) =>
 
 const both = [crash(1, 1000, 1100), crash(2, 1000, 1100), lose(1000)];
 const back = [join(1, 1100), join(2, 1100), gain(1100)];
-const ALL = 'Both nodes crashed or lost power';
-const SOME = 'n1 and n2 crashed or lost power, quorum lost';
+const ALL = 'Both nodes probably crashed or lost power';
+const SOME = 'n1 and n2 probably crashed or lost power, quorum lost';
 
 test.each([
   ['there are only those', [...both, ...back], [1, 2], ALL],

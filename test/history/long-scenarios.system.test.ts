@@ -83,8 +83,8 @@ describe.runIf(process.env.LONG_SCENARIOS)(
         await expect
           .poll(() => readIncidentTitles(getExporter(id)))
           .toEqual([
-            'node2 and node3 crashed or lost power one after another',
-            'node3 crashed or lost power, quorum lost',
+            'node2 and node3 probably crashed or lost power one after another',
+            'node3 probably crashed or lost power, quorum lost',
           ]);
     });
 

@@ -8,7 +8,7 @@ import { minutes, SimulatedCluster, seconds } from './simulated-cluster.ts';
 afterEach(() => vi.useRealTimers());
 
 const PAUSED =
-  'Corosync on node3 was paused: it was not running, like a paused virtual machine';
+  'Corosync on node3 was probably paused: it seems not to have run, like a paused virtual machine';
 const ISOLATED = 'node3 was isolated: it could not reach the other nodes';
 const UNKNOWN = 'node3 left unexpectedly';
 
@@ -19,14 +19,14 @@ async function startCluster() {
   return cluster;
 }
 
-/** Expects the failures that each node lists, oldest first, as their title and their `why`. */
+/** Expects the failures that each node lists, oldest first, as their title and their detail. */
 async function expectOnEveryNode(cluster: SimulatedCluster, ...expected: string[]) {
   await cluster.poll();
   for (const id of [1, 2, 3]) {
     const { events } = await cluster.readState(id);
     const texts = events
       .filter(isNodeFailure)
-      .map((event) => [describeEvent(event)[0], event.why ?? []].flat().join(': '));
+      .map((event) => describeEvent(event).filter(Boolean).join(': '));
     expect(texts.reverse(), `on node${id}`).toEqual(expected);
   }
 }
@@ -115,5 +115,7 @@ test('a crash is not explained by a scheduling delay before it', async () => {
   cluster.reportSchedulingDelay(3, 70 * seconds);
   await cluster.run('1 s, crash 3, boot 3, heal');
   const { events } = await cluster.readState(3);
-  expect(events.filter(isNodeFailure)).toMatchObject([{ died: true, why: undefined }]);
+  expect(events.filter(isNodeFailure).map((event) => describeEvent(event)[0])).toEqual([
+    'node3 was isolated, then reset or lost power',
+  ]);
 });

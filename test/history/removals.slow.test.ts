@@ -27,7 +27,7 @@ test.for([
     title: 'a power failure is listed although a dead node is deleted before the start',
     size: 4,
     script: 'crash 1 2 3 4, removeNode 4, boot 1 2 3',
-    incident: '00:59 node1, node2 and node3 crashed, node4 left unexpectedly',
+    incident: '00:59 node1, node2 and node3 crashed, node4 left',
     failures: { node1: 1, node2: 1, node3: 1 },
   },
   {

@@ -89,6 +89,25 @@ test('a resource in a crash loop evicts only its own events', () => {
   expect(history.timeline.length).toBeLessThan(110);
 });
 
+test('a crash loop keeps its first failure, in one incident, and claims no downtime for what is gone', () => {
+  const history = new EventHistory({ store: new HistoryStore() });
+  const crash = (time: number, reason: string) => {
+    vi.setSystemTime(time + 5_000);
+    history.recordServiceEvents([
+      { time, kind: 'failed', resource: 'web', node: '1', reason },
+    ]);
+    startGuests(history, ['web'], time + 5_000);
+  };
+  crash(START, 'an earlier incident');
+  for (let i = 0; i < 200; i++) crash(START + HOUR_MS + 60_000 * i, `crash ${i}`);
+  vi.advanceTimersByTime(5 * HOUR_MS);
+  const reasons = history.timeline.flatMap((event) => event.reason ?? []);
+  expect(reasons.slice(-2)).toEqual(['crash 151', 'crash 0']);
+  expect(listIncidents(history, ['web'])).toMatchObject([
+    { firstEventAt: START + HOUR_MS, downtimes: [], unmeasuredServiceNames: ['web'] },
+  ]);
+});
+
 test.each([
   [
     'its own',

@@ -138,6 +138,26 @@ test('nodes that rejoin one by one after a switch failure are not reported as is
   expect(await getAgreedIncidents(cluster)).toEqual(['01:00 Quorum lost']);
 });
 
+test.each([15, 45])(
+  'the isolation of node1, %i s after node5 has died, does not change how node5 left',
+  async (seconds) => {
+    const cluster = await SimulatedCluster.start(5);
+    await cluster.run(
+      `01:00, crash 5, ${seconds} s, partition 1 | 2 3 4, 20 s, heal, 20 s`,
+    );
+    for (const id of [1, 2])
+      expect(await cluster.renderPage(id)).toContain('node5 left unexpectedly');
+  },
+);
+
+test('a node whose departure nobody saw has not left unexpectedly', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 1 2 3, 10 min, boot 1 2, 5 min');
+  const page = await cluster.renderPage(1);
+  expect(page).toContain('the other nodes missed it after their boot');
+  expect(page).not.toContain('unexpectedly');
+});
+
 test('a clock correction while the exporter was stopped does not affect the time of a later crash', async () => {
   const cluster = await SimulatedCluster.start();
   await cluster.shutDown(1);
@@ -686,7 +706,7 @@ test('a machine that was paused soon after its boot shows the same history as th
   cluster.now += 10 * minutes;
   await cluster.heal();
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '02:40 node2 left unexpectedly, Corosync on node3 was paused node2 is still offline',
+    '02:40 node2 left unexpectedly, Corosync on node3 was probably paused node2 is still offline',
     '02:25 node3 crashed',
   ]);
 });
@@ -837,7 +857,7 @@ test('a restarted exporter does not log the history again', async () => {
   expect(cluster.machine(1).log.filter((line) => line.includes('node3'))).toEqual([
     'node3 left unexpectedly',
     'node3 joined',
-    'node3 crashed or lost power',
+    'node3 probably crashed or lost power',
   ]);
 });
 
@@ -864,7 +884,7 @@ test('a failure that causes the loss of quorum keeps its time when quorum return
   await cluster.run('boot 3');
   for (const id of [1, 2, 3])
     expect((await getDepartures(cluster, id))[0]).toBe(
-      '02:01 node3 crashed or lost power',
+      '02:01 node3 probably crashed or lost power',
     );
 });
 
@@ -921,9 +941,9 @@ test('after a power failure, a node that drops out again before its exporter sta
   await cluster.run('08:01, partition 1 3 | 2, heal, startExporter 2, poll');
   for (const id of [1, 2, 3])
     expect((await getDepartures(cluster, id)).sort()).toEqual([
-      '02:59 node1 crashed or lost power',
-      '02:59 node2 crashed or lost power',
-      '02:59 node3 crashed or lost power',
+      '02:59 node1 probably crashed or lost power',
+      '02:59 node2 probably crashed or lost power',
+      '02:59 node3 probably crashed or lost power',
       '08:01 node2 left unexpectedly',
     ]);
 });
@@ -936,7 +956,7 @@ test('a reboot that no exporter saw is not dated at a ring of the new boot', asy
   for (const id of [1, 2, 3])
     expect(await getDepartures(cluster, id)).toEqual([
       '05:00 Corosync stopped on node3',
-      '03:00 node2 crashed or lost power',
+      '03:00 node2 probably crashed or lost power',
     ]);
 });
 
@@ -945,7 +965,7 @@ test('the crash of a node whose exporter is stopped is dated by peers that have 
   await cluster.run('01:00, stopExporter 2, 02:00, shutDown 1 3, boot 1 3');
   await cluster.run('05:00, crash 2, boot 2');
   expect(await getDepartures(cluster, 1)).toEqual([
-    '05:00 node2 crashed or lost power',
+    '05:00 node2 probably crashed or lost power',
     '02:00 Corosync stopped on node3',
     '02:00 Corosync stopped on node1',
   ]);
@@ -1112,10 +1132,10 @@ test.each([0, 15])(
 
     await cluster.run('crash 2, 2 min');
     expect(await readDowntimes()).toEqual(downtimes);
-    // node3 cannot tell two crashes from a failure of the network.
+    // node3 cannot tell the second crash from a failure of the network.
     expect(await getDepartures(cluster, 3)).toEqual([
       '01:00 node2 left',
-      '01:00 node1 left',
+      '01:00 node1 left unexpectedly',
     ]);
     expect(await cluster.getAlerts()).toEqual([]);
 

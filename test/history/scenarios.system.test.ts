@@ -54,7 +54,7 @@ test('a power failure of all nodes is reported on every node, also after an expo
   await bootNodes(site, 3);
   await waitUntilRingIsStored(lab, [1, 3], ALL);
   site.exporters[1] = new Exporter(lab, 2, createOptionsWithStateDir(lab, 2));
-  await expectIncidentOnEveryPage(/^All 3 nodes crashed or lost power$/);
+  await expectIncidentOnEveryPage(/^All 3 nodes probably crashed or lost power$/);
   for (const nodeid of ALL) {
     const { value } = await getExporter(nodeid).scrape();
     for (const id of ALL)
@@ -108,7 +108,7 @@ test('if two of three nodes crash at once, both are named', async () => {
   await cutPower(site, 2, 3);
   await waitUntilRingIsStored(lab, [1], [1]);
   await bootNodes(site, 2, 3);
-  await expectIncidentOnEveryPage(/^node2 and node3 crashed/);
+  await expectIncidentOnEveryPage(/^node2 and node3 probably crashed/);
 });
 
 /** Returns the nodes that a node lists as shut down, and those that it lists as crashed. */

@@ -766,7 +766,7 @@ const toHeadline = (html: string) =>
       /(no fencing or|it could not reach|(?<=<small>)(out of the cluster )?for \d+ (s|min|h)|the whole cluster was).*/,
       '',
     )
-    .replaceAll('crashed or lost power', 'crashed')
+    .replaceAll('probably crashed or lost power', 'crashed')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ')
     .trim();

@@ -101,7 +101,7 @@ test('after an upgrade and a crash, the history has the old events and the crash
   expect(titles).toHaveLength(13);
   expect(titles).toEqual(
     expect.arrayContaining([
-      'node1 crashed or lost power',
+      'node1 probably crashed or lost power',
       'node3 was fenced by node1',
     ]),
   );

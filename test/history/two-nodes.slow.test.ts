@@ -66,7 +66,9 @@ test('repeated splits are reported for both nodes', async () => {
 test('a node that was paused is named', async () => {
   const cluster = await play('1 s');
   await cluster.pause(2, () => cluster.run('2 min'));
-  expect(await cluster.getIncidents(1)).toEqual(['01:00 Corosync on node2 was paused']);
+  expect(await cluster.getIncidents(1)).toEqual([
+    '01:00 Corosync on node2 was probably paused',
+  ]);
 });
 
 test.each([
@@ -96,7 +98,7 @@ test('a split is recognized if it begins before the exporter of a rebooted node 
   );
   for (const id of [1, 2]) {
     const page = await cluster.renderPage(id);
-    expect(page).toContain('node2 crashed');
+    expect(page).toContain('node2 probably crashed');
     expect(page).toContain(LOST_CONTACT);
   }
 });

@@ -21,9 +21,10 @@ export interface ListedDeparture {
 const DEPARTURE_PATTERNS = {
   shutDown:
     /^(?:Corosync stopped on ([^,]+(?:, (?!which)[^,]+)*)|(.+) (?:was|were) shut down)/,
-  crashed: /^(.+?) (?:crashed|(?:was|were) (?:isolated, then reset|probably reset))/,
+  crashed:
+    /^(.+?) (?:(?:probably )?crashed|(?:was|were) (?:isolated, then reset|probably reset))/,
   failed:
-    /^(?:Corosync on (.+) was paused|(.+?) (?:left unexpectedly|left because|lost contact|(?:was|were) (?:isolated|fenced)))/,
+    /^(?:Corosync on (.+) was (?:probably )?paused|(.+?) (?:left unexpectedly|left because|lost contact|(?:was|were) (?:isolated|fenced)))/,
   left: /^(.+) left\b/,
 } as const;
 

@@ -1,6 +1,9 @@
 import { once } from 'node:events';
+import { open } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { promisify } from 'node:util';
+import { lockExclusively } from '../../../src/libc.ts';
 import { waitUntil } from '../../util/deadline.ts';
 import { log } from '../../util/log.ts';
 import { getControlSocketPath } from '../control-socket.ts';
@@ -44,18 +47,14 @@ async function explainWhyNotOwned(directory: string): Promise<string | undefined
   return undefined;
 }
 
+/** Locks the directory until this process ends, unless another one has. */
 async function isUsedByAnotherExporter(directory: string): Promise<boolean> {
-  // connect() blocks the event loop on a hanging disk, so the disk must respond first. If it
-  // does not, the exporter keeps the directory, in order to save its history later.
-  const hasSocket = await waitUntil(
-    performance.now() + DISK_TIMEOUT_MS,
-    stat(getControlSocketPath(directory)).then(
-      (stats) => stats.isSocket(),
-      () => false,
-    ),
+  const isLocked = promisify(open)(directory, 'r').then(
+    (fd) => lockExclusively(fd) === 'EAGAIN',
+    () => false,
   );
-  // A crash leaves the socket behind, but no process listens on it.
-  return hasSocket === true && isControlSocketListening(directory);
+  // If the disk hangs, the exporter keeps the directory, in order to save its history later.
+  return (await waitUntil(performance.now() + DISK_TIMEOUT_MS, isLocked)) === true;
 }
 
 /** Whether a process accepts connections on the control socket in a directory. */

@@ -14,13 +14,14 @@ export const REJOIN_AFTER_SPLIT_GRACE_MS = 60_000;
 /**
  * Whether nodes other than `nodeId` lost quorum because they could not reach each other.
  * `lastRing` is their last quorate ring with that node, and `laterRings` are the rings up to
- * and including its return. A node is assumed to have kept running unless a record shows
- * otherwise, because its own records arrive only after it has rejoined.
+ * and including its return. Only a split that began before `until` counts. A node is assumed to have
+ * kept running unless a record shows otherwise, because its own records arrive only after it has rejoined.
  */
 export function wereOtherNodesSplitWithoutQuorum(
   nodeId: number,
   lastRing: ReconstructedRing,
   laterRings: readonly ReconstructedRing[],
+  until: number,
 ): boolean {
   const running = new Set(lastRing.members.filter((id) => id !== nodeId));
   const ringsWithoutQuorum: ReconstructedRing[] = [];
@@ -28,9 +29,9 @@ export function wereOtherNodesSplitWithoutQuorum(
     for (const record of ring.records) {
       const hasRestarted =
         record.corosyncRestarted || !lastRing.bootIds.includes(record.bootId);
-      if (!hasRestarted && !ring.quorate && running.has(record.nodeId)) {
+      const isSplit = !ring.quorate && ring.startedAt < until;
+      if (isSplit && !hasRestarted && running.has(record.nodeId))
         ringsWithoutQuorum.push(ring);
-      }
       if (hasRestarted) running.delete(record.nodeId);
       for (const [id, { shutdownSignal }] of Object.entries(record.departures ?? {}))
         if (shutdownSignal) running.delete(Number(id));

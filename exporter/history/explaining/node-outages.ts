@@ -103,6 +103,8 @@ const SAME_OUTAGE_WINDOW_MS = 120_000;
  * having been isolated.
  */
 const REJOIN_GRACE_MS = 10_000;
+/** Once the others have had quorum without a node for this long, their split is a separate fault. */
+const SAME_NETWORK_FAILURE_MS = 10_000;
 
 /**
  * Finds and classifies all outages of one node. It combines two sources: gaps, in which the
@@ -328,7 +330,8 @@ function findRingThatConfirmsFailure(
     lastRing.index + 1,
     rejoinRing && rejoinRing.index + 1,
   );
-  return wereOtherNodesSplitWithoutQuorum(nodeId, lastRing, laterRings)
+  const until = firstRingWithout.startedAt + SAME_NETWORK_FAILURE_MS;
+  return wereOtherNodesSplitWithoutQuorum(nodeId, lastRing, laterRings, until)
     ? findLastingRing(gap, inputs)
     : firstRingWithout;
 }

@@ -218,7 +218,13 @@ export class ServiceDowntimeCalculator {
             ending: hasCrashed || hasMoved ? 'unknown' : 'unproven',
           };
         }
-        if (firstRecovery?.isLate) return { ...unmeasured, ending: 'unknown' };
+        // The first failure of a crash loop is kept, but its recovery is not.
+        const lacksRecovery =
+          event.kind === 'failed' &&
+          !isComplete &&
+          (firstRecovery?.time ?? 0) > evictedUntil;
+        if (firstRecovery?.isLate || lacksRecovery)
+          return { ...unmeasured, ending: 'unknown' };
         if (firstRecovery)
           return { start, end: firstRecovery.time, ending: 'recovered', isObserved };
         // A resource that outlasts a clean shutdown of its node is listed as stopped too.

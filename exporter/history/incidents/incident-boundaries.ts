@@ -2,13 +2,12 @@ import {
   type ClusterEvent,
   getEventImportance,
   isNodeDeparture,
+  QUIET_PERIOD_MS,
 } from '../../model/event.ts';
 import { isReturnFrom } from '../../model/node-departures.ts';
 import { getBeginning } from '../explaining/operation-times.ts';
 import { countEventsOfFinishedWork } from './planned-work.ts';
 
-/** An incident ends after this long without an event. */
-const QUIET_PERIOD_MS = 10 * 60_000;
 /** A fault that recurs within this time, as in a fence loop, belongs to the same incident. */
 const RECURRENCE_WINDOW_MS = 5 * 60_000;
 /** How long the cluster must have been healthy for an outage to be over. */
@@ -138,6 +137,9 @@ function continuesIncident(
     openFaults,
     hasRecoveredByResource,
   } = incident;
+  // The first failure of a crash loop is kept, and the note stands for the events after it.
+  if (event.kind === 'evicted' && hasRecoveredByResource.has(event.resourceId ?? ''))
+    return true;
   if (event.time - lastEventAt >= QUIET_PERIOD_MS) return false;
   const isSecondOutage =
     !isRecovery &&

@@ -28,9 +28,26 @@ export async function loadHistoryFile(path: string): Promise<HistoryFileContents
   }
 }
 
+/**
+ * Returns `<path>.damaged`, or `<path>.damaged.2` and so on if that holds an earlier file. A copy
+ * that `text` only continues can be replaced, so that a restart loop does not fill the disk.
+ */
+async function findDamagedPath(path: string, text?: string): Promise<string> {
+  for (let count = 1; ; count++) {
+    const damagedPath = count === 1 ? `${path}.damaged` : `${path}.damaged.${count}`;
+    const stats = await stat(damagedPath).catch(() => undefined);
+    if (!stats?.isFile()) return damagedPath;
+    if (
+      stats.size <= MAX_FILE_BYTES &&
+      text?.startsWith(await readFile(damagedPath, 'utf8'))
+    )
+      return damagedPath;
+  }
+}
+
 async function readOrSetAside(path: string): Promise<HistoryFileContents> {
-  const damagedPath = `${path}.damaged`;
   const startAnew = async (limit: string) => {
+    const damagedPath = await findDamagedPath(path);
     await rename(path, damagedPath);
     log.warn('The event history is too large; starting a new one', {
       limit,
@@ -47,6 +64,7 @@ async function readOrSetAside(path: string): Promise<HistoryFileContents> {
   if (new Set(contents.records.map(getMembershipRecordKey)).size > MAX_RECORDS)
     return startAnew(`${MAX_RECORDS} membership records`);
   if (contents.damagedLineCount > 0) {
+    const damagedPath = await findDamagedPath(path, text);
     await copyFile(path, damagedPath);
     log.warn('The event history is damaged; keeping its valid lines', {
       damaged_lines: `${contents.damagedLineCount}`,

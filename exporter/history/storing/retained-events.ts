@@ -4,6 +4,7 @@ import {
   type ClusterEvent,
   createGeneralEvictionNote,
   getEventImportance,
+  QUIET_PERIOD_MS,
 } from '../../model/event.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { mergeAlertPeriods } from './merge-alerts.ts';
@@ -13,6 +14,8 @@ import { mergeLinkEvents } from './merge-links.ts';
 const MAX_RETAINED_RESOURCE_EVENTS = 5_000;
 /** The most events of one resource, so that a crash loop evicts only its own. */
 const MAX_EVENTS_PER_RESOURCE = 100;
+/** A resource with more events than this keeps its first failure when all resources have too many. */
+const MIN_CRASH_LOOP_EVENTS = 10;
 /** How many of the latest other events are kept, whatever their kind. */
 const MAX_RECENT_EVENTS = 1_000;
 /** How many important events are preserved when they are no longer among those. */
@@ -137,12 +140,30 @@ export class SizeLimitedEventCollection {
     this.#evictOldest(areFailuresInMajority ? this.#failureIds : this.#transitionIds);
   }
 
+  /** Whether an event is the first failure of a resource whose events have not paused since. */
+  #beginsCrashLoop(id: string): boolean {
+    const event = this.find(id);
+    if (event?.kind !== 'failed') return false;
+    const [firstId, ...laterIds] = this.#idsByResource.get(event.resource) ?? [];
+    if (id !== firstId || laterIds.length < MIN_CRASH_LOOP_EVENTS) return false;
+    const evictedUntil = [event.resource, ''].map(
+      (key) => this.find(`evicted ${key}`)?.time ?? 0,
+    );
+    let previous = Math.max(event.time, ...evictedUntil);
+    return laterIds.every((laterId) => {
+      const gapMs = (this.find(laterId)?.time ?? 0) - previous;
+      previous += Math.max(0, gapMs);
+      return gapMs < QUIET_PERIOD_MS;
+    });
+  }
+
   /**
    * Evicts the first of some resource events, and notes that in an `evicted` event. Without the
    * note, a later start of the resource would be taken for the end of an earlier outage.
    */
   #evictOldest(ids: ReadonlySet<string>, resourceId?: string): void {
-    const [id = ''] = ids;
+    let id = '';
+    for (id of ids) if (!this.#beginsCrashLoop(id)) break;
     const event = this.find(id);
     this.#eventsById.delete(id);
     this.#transitionIds.delete(id);

@@ -208,7 +208,7 @@ async function testPowerCut(): Promise<void> {
     await recordText(
       `status page of node${node}`,
       pageSection(node, 'history'),
-      /All 3 nodes crashed[^;]*/,
+      /All 3 nodes probably crashed[^;]*/,
     );
   await recordText(
     'earlier history on node3',

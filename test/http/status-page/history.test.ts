@@ -79,7 +79,7 @@ describe('the history section', () => {
       { time: at('01:00:00'), kind: 'loss', node: node(2), resources: [], died: true },
     ];
     expect(readHistory(events)).toMatch(
-      /03:08 UTC Corosync was not scheduled for 2.0 s 01:00 UTC node2 crashed or lost power 01:00:00 UTC node2 crashed .* 02:50:05 UTC node2 joined/,
+      /03:08 UTC Corosync was not scheduled for 2.0 s 01:00 UTC node2 probably crashed or lost power 01:00:00 UTC node2 probably crashed .* 02:50:05 UTC node2 joined/,
     );
   });
 
@@ -136,7 +136,7 @@ describe('the history section', () => {
       )?.[0];
     expect(findExpanded(changes)).toContain('Quorum lost');
     expect(findExpanded(changes.slice(2))).toContain('node3 left unexpectedly');
-    expect(findExpanded(changes.slice(4))).toContain('node2 crashed');
+    expect(findExpanded(changes.slice(4))).toContain('node2 probably crashed');
   });
 
   test('names nodes that crash within a minute together in the title', () => {
@@ -150,14 +150,14 @@ describe('the history section', () => {
       };
     };
     expect(readHistory([crash('01:00:44', 3), crash('01:00:00', 1)])).toMatch(
-      /^History 01:00 UTC node1 and node3 crashed/,
+      /^History 01:00 UTC node1 and node3 probably crashed/,
     );
     expect(readHistory([crash('01:00:44', 10), crash('01:00:00', 2)])).toContain(
-      'node2 and node10 crashed',
+      'node2 and node10 probably crashed',
     );
     // Crashes further apart did not happen together.
     expect(readHistory([crash('01:05:00', 3), crash('01:00:00', 1)])).toMatch(
-      /01:00 UTC node1 and node3 crashed or lost power one after another 01:00:00 UTC node1 crashed .* 01:05:00 UTC node3 crashed/,
+      /01:00 UTC node1 and node3 probably crashed or lost power one after another 01:00:00 UTC node1 probably crashed .* 01:05:00 UTC node3 probably crashed/,
     );
   });
 

@@ -72,9 +72,9 @@ describe('problems', () => {
       { node: { id: 3, name: 'node3' }, joins: 1, leaves: 1, failureAgeSeconds: 60 },
     ];
     const { title, level, summary } = readPage(buildCluster({ membershipStats }));
-    expect([title, level]).toEqual(['node3 left the cluster unexpectedly', 'warning']);
+    expect([title, level]).toEqual(['node3 vanished from the cluster', 'warning']);
     expect(summary).toMatch(
-      /All nodes are online.* Recent failures node3 left .* node3 is back.* Next step: ssh node3 journalctl/,
+      /All nodes are online.* Recent failures node3 vanished .* node3 is back.* Next step: ssh node3 journalctl/,
     );
     const pacemaker = buildPacemaker(web, { bans });
     expect(
