@@ -222,11 +222,8 @@ function parseDispatchIntervalMs(text: string): number {
 function parseFilePath(text: string, directory?: string): string {
   if (text === '') throw new InvalidSettingValueError('write the path of a file');
   if (directory === undefined) return text;
-  // Older releases resolved the path from the working directory, which is / for the service.
-  const path = [directory, '', '/']
-    .map((base) => resolve(base, text))
-    .find(pathMayExist);
-  if (path) return path;
+  const path = resolve(directory, text);
+  if (pathMayExist(path)) return path;
   throw new InvalidSettingValueError('there is no such file. Write the path of a file');
 }
 

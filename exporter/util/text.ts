@@ -24,3 +24,7 @@ export const fillTemplate = (
   template: string,
   getValue: (name: string) => string,
 ): string => template.replace(/\{(\w+)\}/g, (_, name: string) => getValue(name));
+
+/** Makes the first character of a text upper case. */
+export const capitalize = (text: string): string =>
+  text.replace(/^./, (first) => first.toUpperCase());

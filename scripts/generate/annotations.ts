@@ -1,4 +1,5 @@
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
+import { CLUSTER_ALERTS } from './cluster-alerts.ts';
 import { HOLD, type Rule } from './rule.ts';
 
 /** What every alert says. The texts are Go templates. */
@@ -113,10 +114,18 @@ export function annotateFromCheck(
   };
 }
 
+/** Returns the texts of an alert about a whole cluster. */
+export const describeClusterAlert = (
+  alert: keyof typeof CLUSTER_ALERTS,
+): AlertTexts & { readonly nextStep: string } => ({
+  ...CLUSTER_ALERTS[alert],
+  alert,
+  summary: `${CLUSTER_PREFIX}${CLUSTER_ALERTS[alert].summary}`,
+});
+
 /** Annotates an alert that only Prometheus evaluates. `nextStep` can start with "on NODE: ". */
 export const annotate = (
-  { alert, summary, impact }: AlertTexts,
-  nextStep: string,
+  { alert, summary, impact, nextStep }: AlertTexts & { readonly nextStep: string },
   cause?: CauseTemplates,
 ): Rule['annotations'] => ({
   summary,

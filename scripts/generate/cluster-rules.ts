@@ -4,7 +4,12 @@ import {
 } from '../../exporter/corosync/checks.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import { annotate, annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
+import {
+  annotate,
+  annotateFromCheck,
+  CLUSTER_PREFIX,
+  describeClusterAlert,
+} from './annotations.ts';
 import { createClusterCauseTemplates } from './cluster-cause.ts';
 import {
   dedent,
@@ -190,12 +195,7 @@ export const quorumRules: readonly Rule[] = [
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ or $labels.cluster "" }}' },
     annotations: annotateFromCheck(
-      {
-        alert: 'CorosyncQuorumLost',
-        summary: `${CLUSTER_PREFIX}quorum lost`,
-        impact:
-          'No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.',
-      },
+      describeClusterAlert('CorosyncQuorumLost'),
       NO_QUORUM.id,
       ['cluster'],
       {
@@ -215,15 +215,7 @@ export const quorumRules: readonly Rule[] = [
         and on (cluster, instance) (corosync_up == 1 and up == 1)
       ) >= 3`)}\n${prolongWhileUnheard('CorosyncQuorumFlapping')}`,
     labels: { severity: 'critical', component: 'corosync' },
-    annotations: annotate(
-      {
-        alert: 'CorosyncQuorumFlapping',
-        summary: `${CLUSTER_PREFIX}quorum is flapping`,
-        impact:
-          'Every responding node has lost quorum at least three times in five minutes. Services that need quorum can be interrupted each time.',
-      },
-      'on any node: corosync-exporter history',
-    ),
+    annotations: annotate(describeClusterAlert('CorosyncQuorumFlapping')),
   },
   {
     comment: `Every node that had quorum within ${INTERRUPTION_RANGE} has lost it in that time, and quorum is back. The last line keeps the alert\nfor 10m, also if an exporter restarts and forgets its count.`,
@@ -236,15 +228,7 @@ export const quorumRules: readonly Rule[] = [
       and on (cluster) corosync_quorum_quorate == 1
       or group by (cluster) (ALERTS{alertname="CorosyncQuorumInterrupted"} unless ALERTS{alertname="CorosyncQuorumInterrupted"} offset 10m)`),
     labels: { severity: 'warning', component: 'corosync' },
-    annotations: annotate(
-      {
-        alert: 'CorosyncQuorumInterrupted',
-        summary: `${CLUSTER_PREFIX}each node has lost quorum`,
-        impact:
-          'Every responding node was without quorum for a time, at once or in turn. Services that need quorum may have been stopped or blocked.',
-      },
-      'on any node: corosync-exporter history',
-    ),
+    annotations: annotate(describeClusterAlert('CorosyncQuorumInterrupted')),
   },
 ];
 
@@ -313,12 +297,7 @@ export const reachabilityRules: readonly Rule[] = [
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(
-      {
-        alert: 'CorosyncSilent',
-        summary: `${CLUSTER_PREFIX}no node reports a working Corosync`,
-        impact: 'The state of the cluster is unknown, so assume that quorum is lost.',
-      },
-      'on any node: corosync-exporter status',
+      describeClusterAlert('CorosyncSilent'),
       createClusterCauseTemplates(
         { matchers: "check='CorosyncDown'", labels: ['cluster'] },
         { namesReporter: true },
@@ -334,14 +313,6 @@ export const reachabilityRules: readonly Rule[] = [
     )}\n${prolongWhileUnheard('CorosyncSplitBrain')}`,
     for: '90s',
     labels: { severity: 'critical', component: 'corosync' },
-    annotations: annotate(
-      {
-        alert: 'CorosyncSplitBrain',
-        summary: `${CLUSTER_PREFIX}split brain`,
-        impact:
-          'Two partitions have quorum at the same time, and both can write to the same data.',
-      },
-      'on every node: corosync-quorumtool -s',
-    ),
+    annotations: annotate(describeClusterAlert('CorosyncSplitBrain')),
   },
 ];

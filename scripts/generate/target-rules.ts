@@ -1,4 +1,5 @@
-import { annotate, CLUSTER_PREFIX } from './annotations.ts';
+import { annotate, CLUSTER_PREFIX, describeClusterAlert } from './annotations.ts';
+import { CLUSTER_ALERTS } from './cluster-alerts.ts';
 import { allMetrics } from './metric-reference.ts';
 import { dedent, nest, type Rule, selectHeld } from './rule.ts';
 
@@ -57,14 +58,10 @@ export const targetRules: readonly Rule[] = [
     expr: `absent_over_time(${DEFAULT_JOB_TARGETS}[2m])\nunless on () (last_over_time(up[2m]) and ${RECENT_TARGETS})`,
     for: '90s',
     labels: { severity: 'critical', component: 'exporter' },
-    annotations: annotate(
-      {
-        alert: 'CorosyncNoTargets',
-        summary: 'Prometheus has no Corosync targets',
-        impact: 'No cluster is monitored.',
-      },
-      'open Status > Targets in Prometheus.',
-    ),
+    annotations: annotate({
+      alert: 'CorosyncNoTargets',
+      ...CLUSTER_ALERTS.CorosyncNoTargets,
+    }),
   },
   {
     comment: 'The old series of a renamed node can stay visible for five minutes.',
@@ -72,16 +69,11 @@ export const targetRules: readonly Rule[] = [
     expr: selectAmbiguousClusters(),
     for: '6m',
     labels: { severity: 'critical', component: 'exporter' },
-    annotations: annotate(
-      {
-        alert: 'CorosyncClusterLabelAmbiguous',
-        summary:
-          '{{ with $labels.cluster }}{{ . }}: several clusters share this label{{ else }}Several clusters lack the label cluster{{ end }}',
-        impact:
-          'CorosyncQuorumLost cannot fire while any of these clusters has quorum.',
-      },
-      'give the targets of each cluster their own label cluster in prometheus.yml.',
-    ),
+    annotations: annotate({
+      ...describeClusterAlert('CorosyncClusterLabelAmbiguous'),
+      summary:
+        '{{ with $labels.cluster }}{{ . }}: several clusters share this label{{ else }}Several clusters lack the label cluster{{ end }}',
+    }),
   },
   {
     comment:
@@ -96,14 +88,12 @@ export const targetRules: readonly Rule[] = [
     ].join('\n'),
     for: '5m',
     labels: { severity: 'warning', component: 'exporter' },
-    annotations: annotate(
-      {
-        alert: EXPORTER_DOWN,
-        summary: `${CLUSTER_PREFIX}cannot scrape {{ $labels.instance }}`,
-        impact: 'The node is not monitored.',
-      },
-      'on {{ $labels.instance }}: systemctl status corosync-exporter',
-    ),
+    annotations: annotate({
+      alert: EXPORTER_DOWN,
+      summary: `${CLUSTER_PREFIX}cannot scrape {{ $labels.instance }}`,
+      impact: 'The node is not monitored.',
+      nextStep: 'on {{ $labels.instance }}: systemctl status corosync-exporter',
+    }),
   },
 ];
 
@@ -136,12 +126,9 @@ export const labelConflictRule: Rule = {
   )}`,
   for: '5m',
   labels: { severity: 'warning', component: 'exporter' },
-  annotations: annotate(
-    {
-      alert: 'CorosyncTargetLabelConflict',
-      summary: `${CLUSTER_PREFIX}the target label {{ $labels.label }} conflicts with the exporter's`,
-      impact: 'Alerts and dashboards can miss a fault, or name the wrong object.',
-    },
-    `in prometheus.yml, {{ if eq $labels.label ${CHECK_SELECTOR_LABELS.map((label) => `"${label}"`).join(' ')} }}rename that target label in{{ else }}add honor_labels: true to{{ end }} the job {{ $labels.job }}.`,
-  ),
+  annotations: annotate({
+    ...describeClusterAlert('CorosyncTargetLabelConflict'),
+    summary: `${CLUSTER_PREFIX}the target label {{ $labels.label }} conflicts with the exporter's`,
+    nextStep: `in prometheus.yml, {{ if eq $labels.label ${CHECK_SELECTOR_LABELS.map((label) => `"${label}"`).join(' ')} }}rename that target label in{{ else }}add honor_labels: true to{{ end }} the job {{ $labels.job }}.`,
+  }),
 };

@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { readConfig } from '../../exporter/config/config.ts';
@@ -89,12 +89,11 @@ describe('exporter.yml', () => {
     expect(config.listenAddresses).toEqual([{ port: 3 }]);
   });
 
-  test('a relative path starts at the directory of the file, or where older releases looked', async () => {
+  test('a relative path starts at the directory of the file', async () => {
     const web = join(tempDir, 'web', 'web.yml');
     mkdirSync(join(tempDir, 'web'), { recursive: true });
     writeFileSync(web, '');
-    const old = relative('', web);
-    for (const path of ['web/web.yml', web, old, relative('/', web)])
+    for (const path of ['web/web.yml', web])
       expect((await read(`web.config.file: ${path}`))['web.config.file']).toBe(web);
   });
 

@@ -6,6 +6,7 @@ import {
   isNodeDeparture,
 } from '../../model/event.ts';
 import { describeEvent, formatLinkNumbers } from '../../model/event-text.ts';
+import { capitalize } from '../../util/text.ts';
 
 /** Similar events, such as several nodes crashing together, that share one entry of an incident. */
 export type SimilarEventGroup = [ClusterEvent, ...ClusterEvent[]];
@@ -98,7 +99,7 @@ export function describeSimilarEventGroup(
   const { describe } = explainAbsence(getAbsence(first));
   if (group.length === clusterSize) {
     const nodes = clusterSize === 2 ? 'both nodes' : `all ${clusterSize} nodes`;
-    return describe(nodes, group.length).replace(/^./, (first) => first.toUpperCase());
+    return capitalize(describe(nodes, group.length));
   }
   const names = group.filter(isNodeDeparture).map((each) => getDepartedNode(each).name);
   return describe(formatAllNames(names), group.length);
