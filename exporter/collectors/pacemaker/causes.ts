@@ -17,8 +17,10 @@ export const SIMULATED_OBSTACLE_KINDS = [
   'locked',
   'maintenance',
   'maintenanceMode',
+  'minority',
   'noDevice',
   'noNode',
+  'noNotify',
   'offline',
   'optIn',
   'order',
@@ -140,6 +142,27 @@ const MAINTENANCE_KINDS = new Set<ResourceObstacleKind>([
 export const isCausedByMaintenance = ({ kind }: ResourceObstacle): boolean =>
   MAINTENANCE_KINDS.has(kind);
 
+/** The obstacles that an agent, the time or a returning node can remove, and those that are not known. */
+const PASSING_KINDS = new Set<ResourceObstacleKind>([
+  'attribute',
+  'noNode',
+  'noOtherNode',
+  'offline',
+  'outdated',
+  'schedule',
+  'shutdown',
+  'timeout',
+  'unclean',
+  'unfenced',
+  'unfit',
+  'unhealthy',
+  'unrecognized',
+]);
+
+/** Whether an obstacle is known to last until the operator changes something. */
+export const needsOperator = (cause: ResourceObstacle): boolean =>
+  [cause, ...(cause.others ?? [])].some(({ kind }) => !PASSING_KINDS.has(kind));
+
 /** The explanation for the operator of why a resource cannot run or fail over. */
 export interface ObstacleTextAndNextStep {
   /** A clause without a final period. */
@@ -172,6 +195,10 @@ export const SEE_STALE_NODE =
 
 /** Prints the failed operations, each with the exit reason of its agent. */
 export const SHOW_FAILURES = 'crm_mon --one-shot --exclude=all --include=failures';
+
+/** The next step for what an agent says about the instances of a database. */
+export const SEE_DATABASE_RUNBOOK =
+  'crm_mon --one-shot --show-node-attributes   # then see the runbook "Replicated databases"';
 
 const SHOW_STATUS = 'crm_mon --one-shot';
 const SHOW_ATTRIBUTES = 'crm_mon --one-shot --show-node-attributes';
@@ -383,8 +410,20 @@ export function describeSingleObstacle(
       );
     case 'unfit':
       return readOnly(
-        `the agent of ${name} does not allow promotion on ${nodeList}`,
-        SHOW_ATTRIBUTES,
+        detail
+          ? `the node attribute ${detail} shows that ${name} does not replicate on ${nodeList}, or lags`
+          : `the agent of ${name} does not allow promotion on ${nodeList}`,
+        SEE_DATABASE_RUNBOOK,
+      );
+    case 'noNotify':
+      return readOnly(
+        `the clone of ${name} lacks notify=true, without which its replicas do not follow the primary`,
+        SEE_DATABASE_RUNBOOK,
+      );
+    case 'minority':
+      return readOnly(
+        `the surviving instances of ${name} would have no majority`,
+        SEE_DATABASE_RUNBOOK,
       );
 
     // Failures
