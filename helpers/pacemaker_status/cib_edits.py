@@ -6,6 +6,7 @@ from xml.etree.ElementTree import Element, SubElement
 
 from .attribute_sets import merge_attribute_sets
 from .cib import add_transient_attribute_set, is_false, is_negative, is_positive, is_true, parse_editable_cib
+from .databases import Database, Databases
 from .placement import ResourcePlacement, strip_instance_number
 
 # A function that modifies a copy of the CIB.
@@ -14,8 +15,8 @@ Edit = Callable[[], object]
 # The kinds of cause, with faults first and deliberate settings last. If several repairs would each help, the earliest is
 # reported. The names are part of the output format: see helpers/README.md.
 CAUSE_KINDS = (
-    'noDevice', 'ban', 'failed', 'outdated', 'attribute', 'unfit', 'rival', 'full', 'schedule', 'locked', 'quorum',
-    'offline', 'shutdown', 'standby', 'unhealthy', 'maintenance', 'maintenanceMode', 'unmanaged', 'ticketLost',
+    'noDevice', 'ban', 'failed', 'outdated', 'attribute', 'noNotify', 'unfit', 'rival', 'full', 'schedule', 'locked',
+    'quorum', 'offline', 'shutdown', 'standby', 'unhealthy', 'maintenance', 'maintenanceMode', 'unmanaged', 'ticketLost',
     'disabled', 'stopAll', 'ticket', 'refused', 'constraint', 'optIn', 'order',
 )
 
@@ -33,22 +34,6 @@ NOT_RUNNING_EXIT_CODE = '7'
 MAX_EXIT_REASON_LENGTH = 200
 
 
-def is_promoted_late(root: Element, primitive: Element, node: str, if_unknown: bool) -> bool:
-    """Returns whether the agent would allow the promotion of a replica once the primary is lost, whatever its score is now.
-
-    The agents mariadb and pgsql choose a new primary only then. pgsql refuses a replica whose data is outdated, which it
-    records in a node attribute. The result is `if_unknown` while that attribute is missing.
-    """
-    if primitive.get('type') != 'pgsql':
-        return primitive.get('type') == 'mariadb'
-    attributes = merge_attribute_sets(root.iterfind(f'.//nodes/node[@uname="{node}"]/instance_attributes'))
-    status = attributes.get(f'{primitive.get("id")}-data-status')
-    if status is None:
-        return if_unknown
-    is_synchronous = primitive.find('*/nvpair[@name="rep_mode"][@value="sync"]') is not None
-    return status in ('LATEST', 'STREAMING|SYNC') or status == 'STREAMING|ASYNC' and not is_synchronous
-
-
 class Repair:
     """One thing that an operator could change with one command, such as clearing a ban, and the equivalent CIB edits."""
 
@@ -57,9 +42,10 @@ class Repair:
         self.nodes: List[str] = []
         self.edits: List[Edit] = []
 
-    def to_attributes(self) -> Dict[str, str]:
+    def to_attributes(self, placement: ResourcePlacement) -> Dict[str, str]:
         """Returns the XML attributes that describe the cause which this repair removes."""
-        return {'kind': self.kind, 'name': self.name, 'detail': self.detail, 'nodes': ' '.join(self.nodes)}
+        hosts = dict.fromkeys(map(placement.resolve_host, self.nodes))
+        return {'kind': self.kind, 'name': self.name, 'detail': self.detail, 'nodes': ' '.join(hosts)}
 
 
 class CibCopy:
@@ -71,6 +57,7 @@ class CibCopy:
     def __init__(self, xml: bytes, placement: ResourcePlacement, corosync_node_ids: Set[str], failed_node: str) -> None:
         self.root = parse_editable_cib(xml, corosync_node_ids)
         self.placement, self.failed_node = placement, failed_node
+        self.databases = Databases(self.root, placement)
         self.parents = {child: parent for parent in self.root.iter() for child in parent}
         self.repairs_by_cause: Dict[Tuple[str, str, str], Repair] = {}
         self.scan_cluster_options()
@@ -250,7 +237,7 @@ class CibCopy:
             repair.detail = probe.get('exit-reason', '')[:MAX_EXIT_REASON_LENGTH]
 
     def scan_promotion_scores(self, state: Element, node: str) -> None:
-        """Handles the promotable resources that have no positive promotion score on a node.
+        """Handles the promotable resources that could not be promoted on a node.
 
         An agent sets the score only while its instance is active. For an active instance, a missing score is therefore a
         cause, and gets a repair. Any other instance is assumed to be promotable, and gets a score immediately. That score
@@ -259,26 +246,31 @@ class CibCopy:
         owners = [each for each in self.root.iterfind('.//nodes/node') if each.get('uname') == node] + [state]
         attributes = {pair.get('name'): pair for owner in owners for pair in owner.iter('nvpair')}
         assumed = add_transient_attribute_set(state, f'assumed-{node}')
-        for clone in self.root.iterfind('.//resources/*'):
-            options = merge_attribute_sets(clone.iterfind('meta_attributes'))
-            is_promotable_bundle = any({'promoted-max', 'masters'} & {*child.attrib} for child in clone)
-            if clone.tag != 'master' and not is_promotable_bundle and not is_true(options.get('promotable', '')):
-                continue
+        for resource, database in self.databases.by_resource.items():
+            objection = self.databases.objections.get((node, resource)) if self.failed_node else None
             # Only the instances of a globally unique clone have their own scores.
-            instance_count = len(self.root.findall('.//nodes/node')) if is_true(options.get('globally-unique', '')) else 0
-            for primitive in clone.iter('primitive'):
-                resource = primitive.get('id', '')
-                is_scored_later = self.failed_node and is_promoted_late(self.root, primitive, node, if_unknown=True)
-                for name in [f'master-{resource}', *(f'master-{resource}:{number}' for number in range(instance_count))]:
-                    score = attributes.get(name)
-                    if score is not None and is_positive(score.get('value', '')):
-                        continue
-                    allow_promotion: Edit = partial(SubElement, assumed, 'nvpair', id=f'{name}-{node}', name=name, value='1')
+            instance_count = len(self.root.findall('.//nodes/node')) if database.is_unique else 0
+            for name in [f'master-{resource}', *(f'master-{resource}:{number}' for number in range(instance_count))]:
+                score = attributes.get(name)
+                allow_promotion: Edit = partial(SubElement, assumed, 'nvpair', id=f'{name}-{node}', name=name, value='1')
+                if score is not None:
+                    allow_promotion = partial(score.set, 'value', '1')
+                if objection:
                     if score is not None:
-                        allow_promotion = partial(score.set, 'value', '1')
-                    if (node, resource) in self.placement.active and not is_scored_later:
-                        # A container uses its own score or that of its host. Operators know the host, so name only that.
-                        is_guest = node in self.placement.hosts_by_guest_node
-                        self.add_edit(allow_promotion, 'unfit', resource, node='' if is_guest else node)
-                    else:
-                        allow_promotion()
+                        score.set('value', '-INFINITY')
+                    self.add_edit(allow_promotion, objection[0], resource, objection[1], node)
+                elif score is None or not is_positive(score.get('value', '')):
+                    self.add_missing_score(allow_promotion, database, node)
+
+    def add_missing_score(self, allow_promotion: Edit, database: Database, node: str) -> None:
+        """Makes a repair of the edit that gives an instance a positive score, or applies it if the agent would."""
+        resource = database.resource
+        is_scored_later = self.failed_node and self.databases.is_promoted_late(database, node) is not False
+        if database.agent.is_never_promoted(database.settings):
+            self.add_edit(allow_promotion, 'disabled', resource, resource)
+        elif (node, resource) in self.placement.active and not is_scored_later:
+            # A container uses its own score or that of its host. Operators know the host, so name only that.
+            is_guest = node in self.placement.hosts_by_guest_node
+            self.add_edit(allow_promotion, 'unfit', resource, node='' if is_guest else node)
+        else:
+            allow_promotion()

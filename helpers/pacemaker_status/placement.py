@@ -44,6 +44,7 @@ class ResourcePlacement:
             for bundle in root.iter('bundle')
             for replica in bundle
         }
+        self.container_nodes = {f"{bundle.get('id')}-{each.get('id')}" for bundle in root.iter('bundle') for each in bundle}
         self.bundled = {self.resolve_resource(each.get('id', '')) for each in root.iterfind('.//bundle//resource')}
         # Resources that serve no clients: fence devices, and the connections and addresses of a bundle's containers.
         self.auxiliary = {
@@ -92,12 +93,15 @@ class ResourcePlacement:
             is_unmanaged = instance.get('managed') == 'false' and instance.get('blocked') != 'true'
             if is_unmanaged and not instance.get('resource_agent', '').startswith('stonith:'):
                 self.unmanaged |= {(node, resource) for node in nodes}
+        # Like `active`, but without the hosts of guest nodes.
+        self.running = {*self.active}
         self.active |= {(host, name) for node, name in self.active for host in self.hosts_by_guest_node.get(node, ())}
         for service in self.bundled & self.instances.keys():
-            self.instances[service] = [
-                each._replace(host=min(self.hosts_by_guest_node.get(each.node) or {each.node}))
-                for each in self.instances[service]
-            ]
+            self.instances[service] = [each._replace(host=self.resolve_host(each.node)) for each in self.instances[service]]
+
+    def resolve_host(self, node: str) -> str:
+        """Returns the host of a bundle's running container, and any other node unchanged."""
+        return min(self.hosts_by_guest_node.get(node) or {node}) if node in self.container_nodes else node
 
     def resolve_service(self, instance_id: str) -> str:
         """Like resolve_resource(), but an instance of a globally unique clone keeps its number."""

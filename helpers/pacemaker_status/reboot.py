@@ -12,7 +12,6 @@ from xml.etree.ElementTree import Element, tostring
 
 from .attribute_rules import AttributeRules, Dependency
 from .cib import is_positive
-from .cib_edits import is_promoted_late
 from .degraded_clones import find_blocked_clones, find_degraded_clones, find_unrecovered_clones
 from .failure_log import log_failure, log_recovery
 from .interruptions import Phase, list_dependents
@@ -100,7 +99,7 @@ class RebootSimulation:
         node, own_attributes = self.node, cluster.get_attributes(self.node)
 
         begin_phase('shutdown')
-        self.assume_late_promotions(cluster)
+        self.correct_promotion_scores(cluster)
         cluster.set_attributes(node, {**own_attributes, 'shutdown': str(int(time()))})
         leaving = cluster.settle(until='do_shutdown')
         if Operation('do_shutdown', node) not in leaving:
@@ -251,16 +250,18 @@ class RebootSimulation:
         }
         return {resource: nodes for resource, nodes in successors.items() if nodes}
 
-    def assume_late_promotions(self, cluster: SimulatedCluster) -> None:
-        """Gives a promotion score to the replicas whose agent sets it only after the primary has stopped."""
-        for primitive in self.root.iterfind('configuration/resources//primitive'):
-            resource = primitive.get('id', '')
-            for node in sorted(node for node, active in self.before.active if active == resource and node != self.node):
-                if not is_promoted_late(self.root, primitive, node, if_unknown=False):
-                    continue
-                attributes = cluster.get_attributes(node)
-                if not is_positive(attributes.get(f'master-{resource}', '')):
-                    cluster.set_attributes(node, {**attributes, f'master-{resource}': '1'})
+    def correct_promotion_scores(self, cluster: SimulatedCluster) -> None:
+        """Withdraws the scores of the replicas that could not take over, and adds those that the agent sets later."""
+        databases = self.current.databases
+        for node, resource in sorted(self.before.active):
+            if node == self.node or resource not in databases.by_resource:
+                continue
+            attributes, name = cluster.get_attributes(node), f'master-{resource}'
+            if (node, resource) in databases.objections:
+                cluster.set_attributes(node, {**attributes, name: '-INFINITY'})
+            elif databases.is_promoted_late(databases.by_resource[resource], node):
+                if not is_positive(attributes.get(name, '')):
+                    cluster.set_attributes(node, {**attributes, name: '1'})
 
     def find_successors_of_writer(self, cluster: SimulatedCluster, name: str, successors: Dict[str, Set[str]]) -> Set[str]:
         """Returns the nodes that take over the resource whose agent writes an attribute, as far as that can be told.

@@ -44,7 +44,7 @@ class CauseSearch:
         self.unpromoted = {each for each in on_lost_nodes if not self.placement.serving_nodes[each]}
         self.failure_options = (f'--node-fail={failed_node}',) if failed_node else ()
         copy = self.copy_cib()
-        self.repairs, self.influences = copy.repairs, InfluenceGraph(copy)
+        self.repairs, self.influences, self.databases = copy.repairs, InfluenceGraph(copy), copy.databases
         for repair in self.repairs:
             # The edits would keep this copy in memory. Each simulation uses those of its own copy.
             repair.edits.clear()
@@ -55,6 +55,7 @@ class CauseSearch:
     def explain(self) -> Iterator[Element]:
         """Yields the causes and, for the current state, the other findings. The CPU limit can leave some unknown."""
         if not self.failed_node:
+            yield from self.databases.describe()
             yield from self.find_duplicates_after_shutdown()
         # Only this first simulation shows which resources are affected, so the limit does not apply to it.
         subjects = self.list_resources_to_explain()
@@ -77,6 +78,9 @@ class CauseSearch:
                 effects[repairs] = describe_actions(self.simulate_repairs(repairs))
         for resource in unavailable:
             yield self.create_reason(resource, required, effects)
+        if self.failed_node:
+            for resource in sorted({*self.databases.list_minorities(self.lost_nodes)} - {*unavailable}):
+                yield Element('reason', resource=resource, kind='minority', name=resource)
         yield from findings
 
     def simulate(self, cib: CibCopy, *options: str) -> List[Action]:
@@ -216,7 +220,7 @@ class CauseSearch:
         repairs = required.get(resource)
         if not repairs:
             return Element('reason', resource=resource, kind='noNode' if resource in required else 'timeout')
-        first, *others = (self.repairs[index].to_attributes() for index in repairs)
+        first, *others = (self.repairs[index].to_attributes(self.placement) for index in repairs)
         reason = Element('reason', {'resource': resource, **first})
         if tuple(repairs) in effects:
             reason.set('effects', effects[tuple(repairs)])
@@ -242,7 +246,7 @@ class CauseSearch:
                     continue
                 # A repair can renumber the instances.
                 if action._replace(instance='') not in [each._replace(instance='') for each in self.simulate_repairs([])]:
-                    yield Element(cause_kind, resource=action.subject, node=action.node)
+                    yield Element(cause_kind, resource=action.subject, node=self.placement.resolve_host(action.node))
 
     def list_added_instances(self, transition: List[Action]) -> List[Action]:
         """Returns one action for each new node of a resource that gains more instances than it would without the repair."""
@@ -251,7 +255,7 @@ class CauseSearch:
         return [
             action
             for (node, resource), action in arrivals.items()
-            if (node, resource) not in self.placement.active
+            if (node, resource) not in self.placement.running
             and count_growth(resource, transition) > count_growth(resource, self.simulate_repairs([]))
         ]
 
