@@ -35,7 +35,7 @@ export interface ServiceDowntime {
   readonly durationMs: number;
   /** The service has not recovered, so `durationMs` reaches to the present. */
   readonly isStillDown: boolean;
-  /** It is counted from the loss of a node or of quorum, and the service may have run on. */
+  /** It is counted from the loss of a node or of quorum, and the service may have run on. No part of it was longer. */
   readonly isUpperBound: boolean;
 }
 
@@ -49,6 +49,8 @@ interface Interval {
   readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unproven' | 'gone';
   /** The resource itself was seen to stop or fail at `start`. */
   readonly isObserved: boolean;
+  /** A monitor found the failure at `start`, so the resource can have failed earlier. */
+  readonly mayBeginEarlier: boolean;
 }
 
 /**
@@ -157,7 +159,9 @@ export class ServiceDowntimeCalculator {
           startedAt: Math.min(...intervals.filter(isCounted).map(({ start }) => start)),
           durationMs,
           isStillDown,
-          isUpperBound: intervals.some((each) => addsInferredTime(each, intervals)),
+          isUpperBound:
+            intervals.some((each) => addsInferredTime(each, intervals)) &&
+            !intervals.some((each) => omitsTime(each, intervals)),
         });
     }
     return { downtimes, unmeasuredServiceNames };
@@ -206,7 +210,9 @@ export class ServiceDowntimeCalculator {
               (mayEndLater || incidentEvents.includes(recovery)),
           )
           .at(-1);
-        const unmeasured = { start, end: start, isObserved };
+        const mayBeginEarlier = event.kind === 'failed' && event.task === 'monitor';
+        const beginning = { start, isObserved, mayBeginEarlier };
+        const unmeasured = { ...beginning, end: start };
         const hasCrashed = event.kind === 'loss' && event.died;
         if (firstRecovery && !isObserved && firstRecovery.kind === 'available') {
           // Unmanaged resources, and those of a node that is only cut off, keep running.
@@ -226,7 +232,7 @@ export class ServiceDowntimeCalculator {
         if (firstRecovery?.isLate || lacksRecovery)
           return { ...unmeasured, ending: 'unknown' };
         if (firstRecovery)
-          return { start, end: firstRecovery.time, ending: 'recovered', isObserved };
+          return { ...beginning, end: firstRecovery.time, ending: 'recovered' };
         // A resource that outlasts a clean shutdown of its node is listed as stopped too.
         const isOpen =
           part.isUnavailable &&
@@ -234,7 +240,7 @@ export class ServiceDowntimeCalculator {
           event.kind !== 'membership' &&
           !recoveries.some(({ time }) => time >= start);
         if (isOpen && !lacksQuorum)
-          return { start, end: now, ending: 'stillDown', isObserved };
+          return { ...beginning, end: now, ending: 'stillDown' };
         const isListed = this.#currentResourceIds.has(part.id);
         // A resource manager that lists nothing may only have stopped responding.
         const isDeleted = !isListed && this.#currentResourceIds.size > 0;
@@ -384,6 +390,12 @@ const addsInferredTime = (interval: Interval, all: readonly Interval[]): boolean
     ({ isObserved, start, end }) =>
       isObserved && start <= interval.start && interval.end <= end,
   );
+
+/** Whether an outage can have begun before its interval, and no other interval covers that time. */
+const omitsTime = (interval: Interval, all: readonly Interval[]): boolean =>
+  interval.mayBeginEarlier &&
+  isCounted(interval) &&
+  !all.some(({ start, end }) => start < interval.start && interval.start <= end);
 
 /** The total time that the intervals cover, counting overlaps once. */
 function measureUnionMs(intervals: readonly Interval[]): number {
