@@ -4,6 +4,7 @@ import { SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import {
   type FailoverReadiness,
   type HaService,
+  type HaServiceResource,
   type HaServiceStatus,
   sortServicesWorstFirst,
 } from '../model/service.ts';
@@ -106,16 +107,21 @@ function createLastNodeFinder({
   events,
 }: ClusterState): (service: HaService) => string | undefined {
   const lastNodes = new Map<string, string>();
-  for (const event of events)
-    if (
-      (event.kind === 'started' || event.kind === 'stopped') &&
-      !lastNodes.has(event.resource)
-    )
-      lastNodes.set(event.resource, event.node);
+  const lastPrimaries = new Map<string, string>();
+  for (const event of events) {
+    if (event.kind === 'started' || event.kind === 'stopped')
+      lastNodes.set(event.resource, lastNodes.get(event.resource) ?? event.node);
+    if (event.kind === 'promoted')
+      lastPrimaries.set(
+        event.resource,
+        lastPrimaries.get(event.resource) ?? event.node,
+      );
+  }
+  // A replica can stop last, although its data is outdated.
+  const findNode = ({ id, recoveryEvent }: HaServiceResource) =>
+    (recoveryEvent === 'promoted' ? lastPrimaries : lastNodes).get(id);
   return ({ nodes, parts }) =>
-    nodes.length > 0
-      ? undefined
-      : parts.map(({ id }) => lastNodes.get(id)).find(Boolean);
+    nodes.length > 0 ? undefined : parts.map(findNode).find(Boolean);
 }
 
 function toOverview(service: HaService, lastNode: string | undefined): ServiceOverview {
