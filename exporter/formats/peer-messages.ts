@@ -85,6 +85,7 @@ interface WireFailoverBlocker {
   readonly device?: string | undefined;
   readonly isMeant?: boolean | undefined;
   readonly isCauseUnknown?: boolean | undefined;
+  readonly mayPass?: boolean | undefined;
 }
 
 /** Encodes a message for the CPG group of the peer reports as JSON. */
@@ -224,6 +225,7 @@ const toWireBlocker = (blocker: FailoverBlocker): WireFailoverBlocker => ({
   device: blocker.fenceDevice,
   isMeant: blocker.isIntentional,
   isCauseUnknown: blocker.isCauseUnknown,
+  mayPass: blocker.mayPass,
 });
 
 /**
@@ -237,6 +239,7 @@ const fromWireBlocker = (blocker: WireFailoverBlocker): FailoverBlocker => ({
   fenceDevice: isString(blocker.device) ? blocker.device : undefined,
   isIntentional: isBoolean(blocker.isMeant) ? blocker.isMeant : undefined,
   isCauseUnknown: blocker.isCauseUnknown === true || undefined,
+  mayPass: blocker.mayPass === true || undefined,
 });
 
 const isWireBlocker: Validator = (value) => {

@@ -24,14 +24,17 @@ export function decodeVerdict(
     services = [],
     assumptions = [],
     notChecked = [],
+    notRejoining,
     unmanagedGuests,
   } = fields;
   if (!Array.isArray(services) || !services.every(isService)) return undefined;
   if (!isTexts(assumptions) || !isTexts(notChecked)) return undefined;
+  if (notRejoining !== undefined && !isTexts(notRejoining)) return undefined;
   const announcement = {
     services: services.map(({ name, effect, node }) => ({ name, effect, node })),
     assumptions,
     notChecked,
+    notRejoining,
     unmanagedGuests: typeof unmanagedGuests === 'number' ? unmanagedGuests : undefined,
   };
   if (kind === 'safe') return { kind, ...announcement };

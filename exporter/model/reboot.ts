@@ -83,6 +83,8 @@ export interface RebootAnnouncement {
   readonly services?: readonly InterruptedService[] | undefined;
   /** What the result depends on, as clauses such as "the attribute site keeps its value". */
   readonly assumptions?: readonly string[] | undefined;
+  /** The databases whose primary is on the node, and will not become a replica by itself. */
+  readonly notRejoining?: readonly string[] | undefined;
   /** How many running Proxmox VE guests outside HA stop with the node. */
   readonly unmanagedGuests?: number | undefined;
   /**

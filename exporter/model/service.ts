@@ -110,6 +110,8 @@ export interface FailoverBlocker {
   readonly isIntentional?: boolean | undefined;
   /** The search for the cause has timed out, so it is unknown whether they are pinned. */
   readonly isCauseUnknown?: boolean | undefined;
+  /** The cause can end without the operator, as when a replica catches up. */
+  readonly mayPass?: boolean | undefined;
 }
 
 /** An event that a resource manager recorded, or a change between two of its snapshots. */

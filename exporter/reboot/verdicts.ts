@@ -54,6 +54,7 @@ export function findRefusal(
 export function omitAnnouncement({
   services,
   assumptions,
+  notRejoining,
   unmanagedGuests,
   notChecked,
   ...verdict
@@ -67,9 +68,11 @@ function combineAnnouncements(all: readonly RebootAnnouncement[]): RebootAnnounc
     const key = [service.name, service.effect, service.node].join('\0');
     if (!services.get(key)?.stopCommand) services.set(key, service);
   }
+  const notRejoining = [...new Set(all.flatMap((each) => each.notRejoining ?? []))];
   return {
     services: [...services.values()],
     assumptions: [...new Set(all.flatMap((each) => each.assumptions ?? []))],
+    ...(notRejoining.length > 0 && { notRejoining }),
     unmanagedGuests: all.find((each) => each.unmanagedGuests !== undefined)
       ?.unmanagedGuests,
     notChecked: [...new Set(all.flatMap((each) => each.notChecked ?? []))],

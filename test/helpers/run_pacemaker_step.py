@@ -3,6 +3,7 @@
     configuration   the redacted configuration
     explain [NODE]  why resources are stopped, or why they could not fail over from NODE
     stops NODE      the resources that a clean shutdown of NODE would stop
+    proof NODE      the simulated reboot of NODE
 """
 import os
 import sys
@@ -10,6 +11,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../helpers'))
 from pacemaker_status.prediction import serialize_findings  # noqa: E402
+from pacemaker_status.reboot import RebootSimulation  # noqa: E402
 from pacemaker_status.redact import redact_configuration  # noqa: E402
 from pacemaker_status.search import CauseSearch  # noqa: E402
 from pacemaker_status.status import CIB_QUERY  # noqa: E402
@@ -19,6 +21,11 @@ step, node = [*sys.argv[1:], ''][:2]
 if step == 'configuration':
     output = redact_configuration(run_tool('cibadmin', '--query', CIB_QUERY))
 else:
-    search = CauseSearch(open('status.xml', 'rb').read(), open('cib.xml', 'rb').read(), set(), node)
-    output = serialize_findings({'explain': search.explain, 'stops': search.find_stopped_by_shutdown}[step]())
+    inputs = open('status.xml', 'rb').read(), open('cib.xml', 'rb').read(), set()
+    search = CauseSearch(*inputs, node)
+    output = serialize_findings({
+        'explain': search.explain,
+        'stops': search.find_stopped_by_shutdown,
+        'proof': lambda: [RebootSimulation(CauseSearch(*inputs), search).prove()],
+    }[step]())
 sys.stdout.buffer.write(output)

@@ -129,6 +129,26 @@ test.each([
   },
 );
 
+test('a downtime has no upper bound if a monitor has found one of its failures', () => {
+  const crash = {
+    kind: 'failed',
+    resource: 'web',
+    node: 'node1',
+    reason: '',
+    task: 'monitor',
+    time: 80_000,
+  } as const;
+  const events = [
+    crash,
+    buildStart('node1', 84_000),
+    node1Left,
+    buildStart('node3', 105_000),
+  ];
+  expect(buildIncident(events)?.downtimes).toMatchObject([
+    { durationMs: 19_500, isUpperBound: false },
+  ]);
+});
+
 test.each([
   ['it was not started elsewhere', [node1Left]],
   ['it started on the same node', [node1Left, buildStart('node1', 150_000)]],

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 import { collectors } from '../../exporter/collectors/index.ts';
+import { parseDatabases } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import * as exporterChecks from '../../exporter/health/checks.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { listCheckDefinitionsInModule } from '../../exporter/model/check.ts';
@@ -126,6 +127,16 @@ const cases: Readonly<
 /** The situations for the blockers of the collectors, whose own tests cover their codes. */
 const componentSituations: readonly Situation[] = [
   { cluster: { pacemaker: buildPacemaker([], { isSimulationPending: true }) } },
+  {
+    cluster: {
+      pacemaker: buildPacemaker(
+        [buildResource('db', ['node1*', 'node2'], { promotable: true })],
+        {
+          databases: parseDatabases('<database resource="db" scale-out="true"/>'),
+        },
+      ),
+    },
+  },
   {
     cluster: {
       nodes: 2,

@@ -104,10 +104,11 @@ test('no text from a peer can start a line with ha-manager', async () => {
     unproven: [text],
     services,
     assumptions: [text],
+    notRejoining: [text],
     notChecked: [text],
   };
   const { answer } = await askAboutPeer([SAFE, verdict], true);
-  expect(answer.yes).toBe(true);
+  expect(answer).toMatchObject({ yes: true, notRejoining: [text] });
   expect(`${answer.reason}\n${formatRebootAnswer(answer)}`).not.toMatch(/^ha-manager/m);
   expect(buildRebootAnswer('ha-manager1', SAFE).reason).not.toMatch(/^ha-manager/);
 });

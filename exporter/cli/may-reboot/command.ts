@@ -7,6 +7,7 @@ import {
 } from '../../model/reboot.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { pluralize } from '../../util/text.ts';
+import { DOCS_URL } from '../../util/version.ts';
 import {
   type ControlSocketFailure,
   explainControlSocketFailure,
@@ -85,6 +86,7 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
   const {
     services = [],
     assumptions = [],
+    notRejoining = [],
     unproven,
     unmanagedGuests,
     notChecked,
@@ -94,6 +96,9 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
   if (nextStep !== undefined) yield `Next step: ${nextStep}`;
   yield* procedure.map((step, i) => `${i + 1}. ${step}`);
   yield* listInterruptedServices(services);
+  // The playbook looks for the beginning of this line.
+  if (notRejoining.length > 0)
+    yield `Does not rejoin: ${notRejoining.join(', ')}. After the takeover, the former primary is no replica until you rebuild or register it. See ${DOCS_URL}/runbooks.md#rebuild-a-former-primary`;
   if (unmanagedGuests)
     yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
   if (unproven !== undefined) yield `Not proven: ${unproven.join('; ')}.`;

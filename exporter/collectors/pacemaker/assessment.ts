@@ -1,12 +1,10 @@
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
+import { findCrashLoops } from './clone-clients.ts';
 import type { FailoverPredictionsByNodeId } from './failover-status.ts';
 import { groupResourcesIntoServices } from './service-groups.ts';
-import {
-  determineServiceStatus,
-  type PredictionsAndRemovedNodes,
-} from './service-status.ts';
+import { determineServiceStatus, type ServiceStatusInputs } from './service-status.ts';
 import {
   type ServiceWithStatus,
   summarizePacemakerServicesAndNodes,
@@ -14,31 +12,32 @@ import {
 import type { PacemakerState } from './state.ts';
 
 /** The services of one Pacemaker status, and the inputs from which their status follows. */
-export interface ServiceAssessment extends PredictionsAndRemovedNodes {
+export interface ServiceAssessment extends ServiceStatusInputs {
   readonly state: PacemakerState;
   readonly services: readonly ServiceWithStatus[];
   /** The services and nodes for display. */
   readonly manager: ResourceManagerState;
 }
 
-type PeerReportsAndConfig = Pick<CorosyncState, 'peerReports' | 'configuration'>;
+type AssessedCluster = Pick<CorosyncState, 'peerReports' | 'configuration' | 'time'>;
 
 /**
  * Determines the status of each Pacemaker service (a group, bundle or single resource). That
  * is slow with many resources, so the same object is returned until Pacemaker's status, the
- * failover predictions or the list of removed nodes changes.
+ * failover predictions, the removed nodes or the crash loops change.
  */
 export const assessServices = (
   state: PacemakerState,
-  cluster: PeerReportsAndConfig,
+  cluster: AssessedCluster,
 ): ServiceAssessment =>
   createAssessment(state, {
     predictions: collectPredictions(cluster),
     removedNodes: listRemovedNodes(state, cluster),
+    crashLoops: findCrashLoops(state, cluster.time),
   });
 
 const createAssessment = memoizeByIdentityAndDeepEquality(
-  (state: PacemakerState, context: PredictionsAndRemovedNodes): ServiceAssessment => {
+  (state: PacemakerState, context: ServiceStatusInputs): ServiceAssessment => {
     const services = groupResourcesIntoServices(state).map((service) => ({
       ...service,
       status: determineServiceStatus(service, state, context),
@@ -66,7 +65,7 @@ export function listRemovedNodes(
 /** Collects the peers' failover predictions. */
 const collectPredictions = ({
   peerReports,
-}: PeerReportsAndConfig): FailoverPredictionsByNodeId =>
+}: AssessedCluster): FailoverPredictionsByNodeId =>
   new Map(
     Object.entries(peerReports).map(([id, { blockedResources, failoverBlockers }]) => [
       Number(id),

@@ -3,7 +3,12 @@ import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import type { ComponentStatusReadResult } from '../collector.ts';
-import { explainObstacleWithNextStep } from './causes.ts';
+import { explainObstacleWithNextStep, SEE_DATABASE_RUNBOOK } from './causes.ts';
+import {
+  explainReplicas,
+  explainUnjudgedLayout,
+  listNodesNotReplicating,
+} from './databases.ts';
 import { isResourceServedByOtherNode } from './failover.ts';
 import { findFencingObstacle, isCertain } from './fencing.ts';
 import { findNodeByName } from './lookup.ts';
@@ -40,7 +45,9 @@ export function determineFailoverStatus(
         (each) => findFailoverRisk(each, node, state, getPrediction(node)) ?? [],
       ),
   );
-  const risk = risks.find(({ kind }) => kind !== 'failoverUnknown') ?? risks[0];
+  const risk =
+    risks.find(({ kind }) => kind === 'notReady' || kind === 'pinned') ??
+    risks.find(({ kind }) => kind === 'failoverUnknown');
   if (risk?.kind === 'pinned') {
     const pinnedNodes = new Set(risks.flatMap((each) => each.pinnedNodes ?? []));
     return { ...risk, pinnedNodes: [...pinnedNodes] };
@@ -48,12 +55,28 @@ export function determineFailoverStatus(
   if (risk) return risk;
   const nodes = listNodesServingClients(service);
   if (nodes.some((node) => getPrediction(node)?.blockedResources))
-    return { kind: 'ready' };
+    return risks[0] ?? { kind: 'ready' };
   const withoutExporter = nodes.filter((node) => !getPrediction(node));
   return {
     kind: 'failoverUnknown',
     ...explainMissingPrediction(nodes, withoutExporter, state),
   };
+}
+
+/** Returns the status of a database whose failover from `node` can go wrong, although the scheduler finds a node. */
+function findDatabaseRisk(
+  resource: PacemakerResource,
+  node: string,
+  state: PacemakerState,
+): PacemakerServiceStatus | undefined {
+  const layout = explainUnjudgedLayout([resource], state);
+  if (layout)
+    return { kind: 'unjudged', reason: layout, command: SEE_DATABASE_RUNBOOK };
+  const nodes = listNodesNotReplicating(resource, state);
+  if (nodes.length === 0 || nodes.includes(node)) return undefined;
+  // With synchronous commits, the remaining primary can wait for these replicas forever.
+  const { text: reason, command } = explainReplicas(resource, nodes, state);
+  return { kind: 'lacksReplica', reason, command };
 }
 
 function explainMissingPrediction(
@@ -93,7 +116,7 @@ function explainMissingPrediction(
 }
 
 /**
- * Returns the status `notReady`, `pinned` or `failoverUnknown`, with its reason, if a
+ * Returns a status such as `notReady`, `pinned` or `failoverUnknown`, with its reason, if a
  * resource would not or might not fail over from `node`. Undefined if no obstacle to the
  * failover is known.
  */
@@ -104,7 +127,11 @@ export function findFailoverRisk(
   prediction: NodeFailoverPrediction | undefined,
 ): PacemakerServiceStatus | undefined {
   const blockers = prediction && indexBlockers(prediction);
-  if (!blockers?.has(resource.id)) return findUncertainFencing(resource, node, state);
+  if (!blockers?.has(resource.id))
+    return (
+      findUncertainFencing(resource, node, state) ??
+      findDatabaseRisk(resource, node, state)
+    );
   // A peer omits the causes if its report would otherwise be too large.
   const {
     cause: reason = `the simulation on ${node} finds no node to take over`,
@@ -112,12 +139,13 @@ export function findFailoverRisk(
     fenceDevice,
     isIntentional,
     isCauseUnknown,
+    mayPass,
   } = blockers.get(resource.id) ?? {};
   // The resource may well be pinned.
   if (isCauseUnknown) return { kind: 'failoverUnknown', node, reason, command };
   return isIntentional
     ? { kind: 'pinned', pinnedNodes: [node], reason, command }
-    : { kind: 'notReady', node, reason, command, device: fenceDevice };
+    : { kind: 'notReady', node, reason, command, device: fenceDevice, mayPass };
 }
 
 /** Returns the status `failoverUnknown` if a failover from `node` needs a fencing that might fail. */

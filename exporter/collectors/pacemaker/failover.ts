@@ -2,6 +2,7 @@ import type { FailoverBlocker } from '../../model/service.ts';
 import {
   explainObstacleWithNextStep,
   isPinningConstraint,
+  needsOperator,
   type ResourceObstacle,
 } from './causes.ts';
 import { findFencingObstacle, isCertain } from './fencing.ts';
@@ -102,6 +103,7 @@ export function findFailoverBlockers(
       fenceDevice: cause.device,
       isIntentional: (isPinningConstraint(cause) && !cause.device) || undefined,
       isCauseUnknown: (cause.kind === 'timeout' && !cause.device) || undefined,
+      mayPass: !needsOperator(cause) || undefined,
     });
   }
   return [...blockers.values()];

@@ -34,6 +34,15 @@ const indexDependents = memoizeByObjectIdentity(
     ),
 );
 
+const indexColocated = memoizeByObjectIdentity(
+  (resources: readonly PacemakerResource[]) =>
+    groupByKeys(resources, ({ dependencies, optionalColocations = [] }) =>
+      [...dependencies, ...optionalColocations].map(({ resource, colocated }) =>
+        colocated ? resource : undefined,
+      ),
+    ),
+);
+
 const indexNodes = memoizeByObjectIdentity(
   (nodes: readonly PacemakerNode[]) => new Map(nodes.map((node) => [node.name, node])),
 );
@@ -70,6 +79,12 @@ export const listResourcesOrderedAfter = (
   state: WithResources,
   id: string,
 ): readonly PacemakerResource[] => indexDependents(state.resources).get(id) ?? [];
+
+/** Lists the resources that a constraint places on a node of this one, whatever its score. */
+export const listResourcesColocatedWith = (
+  state: WithResources,
+  id: string,
+): readonly PacemakerResource[] => indexColocated(state.resources).get(id) ?? [];
 
 /** Finds a node by its Pacemaker name. */
 export const findNodeByName = (

@@ -11,7 +11,12 @@ import {
   listFailedNodes,
   listInstancesServingClients,
 } from './resource-status.ts';
-import type { PacemakerResource, PacemakerState, PastFailure } from './state.ts';
+import type {
+  FailureStage,
+  PacemakerResource,
+  PacemakerState,
+  PastFailure,
+} from './state.ts';
 
 /** How long Pacemaker can need after a failure to begin the next step of its recovery. */
 const MAX_RETRY_DELAY_MS = 5 * 60_000;
@@ -42,20 +47,31 @@ function listPastFailures(
 ): PastFailure[] {
   const failures = listFailures(state, resource.id);
   const previouslyPast = findResourceById(previous, resource.id)?.pastFailures ?? [];
-  const isDown = isResourceUnavailable(resource);
   const past = failures.flatMap((failure) => {
     const earlier = previouslyPast.find((each) => isAmongFailures(each, [failure]));
-    // An outage revives no failure, but the restart of a stopped instance does.
-    if (earlier && (isDown || earlier.isRecovered)) return earlier;
     const isNew = !isAmongFailures(failure, listFailures(previous, resource.id));
-    if (isNew && seemsPast(failure, resource)) return { ...failure, isRecovered: true };
-    if (isDown || listFailedNodes(resource, state).includes(failure.node)) return [];
-    const isRecovered = resource.active.some(({ node }) => node === failure.node);
-    return { ...failure, isRecovered };
+    const stage =
+      isNew && seemsPast(failure, resource)
+        ? 'recovered'
+        : advanceStage(earlier?.stage ?? 'current', failure.node, resource, state);
+    return stage === 'current' ? [] : { ...failure, stage };
   });
   // Pacemaker's list can be incomplete while a node joins.
   const listedNodes = failures.map(({ node }) => node);
   return [...past, ...previouslyPast.filter(({ node }) => !listedNodes.includes(node))];
+}
+
+/** Returns the stage that a failure on a node has reached with this status. */
+function advanceStage(
+  stage: FailureStage,
+  node: string,
+  resource: PacemakerResource,
+  state: PacemakerState,
+): FailureStage {
+  // An outage revives no failure, and ends none.
+  if (stage === 'recovered' || isResourceUnavailable(resource)) return stage;
+  if (listFailedNodes(resource, state).includes(node)) return 'current';
+  return resource.active.some((each) => each.node === node) ? 'recovered' : 'dormant';
 }
 
 /** Judges a failure that the exporter sees for the first time, as after its own start, by its age. */

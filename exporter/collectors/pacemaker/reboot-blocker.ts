@@ -8,12 +8,14 @@ import {
 } from '../../model/reboot.ts';
 import type { RebootContribution } from '../collector.ts';
 import { PacemakerFailoverUnknown } from './checks/services.ts';
+import { explainUnjudgedLayout } from './databases.ts';
 import { listResourcesOnNode } from './failover.ts';
 import { findUncertainFencing } from './failover-status.ts';
 import type {
   CorosyncStateWithPacemaker,
   RebootAssumption,
   RebootSimulation,
+  ResourceInstance,
 } from './state.ts';
 
 /** Pacemaker's part in the decision on a reboot. */
@@ -22,6 +24,7 @@ export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
   blockers: [
     { subject: "Pacemaker's simulation", judge: judgeSimulation },
     { subject: 'fencing', judge: judgeFencingWithoutQuorum },
+    { subject: 'the replicated databases', judge: judgeDatabases },
   ],
   judgedInputs: ['simulation', 'localPrediction'],
 };
@@ -53,6 +56,42 @@ function judgeFencingWithoutQuorum(
     permanent: true,
     nextStep: risk.rebootNextStep,
     unproven: [`whether ${name} can be fenced`],
+  };
+}
+
+/** Adds what the table of agents says about the databases on the node, or that it says nothing. */
+function judgeDatabases(
+  { pacemaker }: CorosyncStateWithPacemaker,
+  { node: { name, aliases } }: RebootQuestion,
+): RebootVerdict {
+  const state = getStatusIfAvailable(pacemaker);
+  if (state === undefined) return SAFE;
+  const isOnNode = ({ node }: ResourceInstance): boolean => aliases.includes(node);
+  const resources = state.resources.filter(
+    ({ promotable, active }) => promotable && active.some(isOnNode),
+  );
+  const announcement = {
+    assumptions: resources
+      .filter(({ id }) => !state.databases?.get(id)?.stateAttribute)
+      .map(
+        ({ id }) => `the promotion scores of ${id} show which instances have its data`,
+      ),
+    notRejoining: resources
+      .filter(({ id }) => state.databases?.get(id)?.rejoins === false)
+      // Without a replica, nothing takes over, and the primary returns as the primary.
+      .filter(({ active }) => active.length > 1)
+      .filter(({ active }) => active.some((each) => each.promoted && isOnNode(each)))
+      .map(({ id }) => id),
+  };
+  const layout = explainUnjudgedLayout(resources, state);
+  if (layout === undefined) return { kind: 'safe', ...announcement };
+  return {
+    ...describeUnknown(name),
+    ...announcement,
+    code: PacemakerFailoverUnknown.id,
+    reason: `The effects of rebooting ${name} are unknown, because ${layout}.`,
+    permanent: true,
+    nextStep: `Check with the database's own tools that it can do without ${name}, and repeat the command with --accept-unknown.`,
   };
 }
 

@@ -3,6 +3,7 @@ import {
   isCausedByMaintenance,
   type ResourceObstacle,
 } from './causes.ts';
+import { type CrashLoops, findWhyClientsAreAffected } from './clone-clients.ts';
 import {
   determineFailoverStatus,
   type FailoverPredictionsByNodeId,
@@ -49,7 +50,10 @@ export type ServiceStatusKind =
   | 'ready'
   | 'notReady'
   | 'pinned'
-  | 'failoverUnknown';
+  | 'failoverUnknown'
+  // The scheduler would fail it over, but a replica does not replicate, or its layout cannot be judged.
+  | 'lacksReplica'
+  | 'unjudged';
 
 /**
  * The condition of a Pacemaker service (a group, bundle or single resource), with the reason
@@ -73,6 +77,8 @@ export interface PacemakerServiceStatus {
   readonly hasManagedFault?: boolean;
   /** Pacemaker is recovering from a failed operation, which a reboot could disturb. */
   readonly isRetrying?: boolean;
+  /** For the kind `notReady`: the cause can end without the operator. */
+  readonly mayPass?: boolean | undefined;
   /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
   readonly lacksPeerReport?: boolean;
   /** For the kind `failoverUnknown`, if waiting does not help: what makes a reboot possible. */
@@ -80,19 +86,20 @@ export interface PacemakerServiceStatus {
 }
 
 /** The inputs that the status of a service needs besides crm_mon's output. */
-export interface PredictionsAndRemovedNodes {
+export interface ServiceStatusInputs {
   readonly predictions: FailoverPredictionsByNodeId;
   /** The nodes that Pacemaker still lists, although corosync.conf does not. */
   readonly removedNodes: readonly string[];
+  readonly crashLoops: CrashLoops;
 }
 
 /** Determines whether a service is running and, if so, whether it could fail over. */
 export const determineServiceStatus = (
   service: ResourcesOfService,
   state: PacemakerState,
-  { predictions, removedNodes }: PredictionsAndRemovedNodes,
+  { predictions, removedNodes, crashLoops }: ServiceStatusInputs,
 ): PacemakerServiceStatus =>
-  findFault(service, state) ??
+  findFault(service, state, crashLoops) ??
   findRunningStop(service) ??
   findRunningStart(service, state, removedNodes) ??
   findIntentionalStop(service) ??
@@ -115,14 +122,13 @@ function createStatus(
 function findFault(
   service: ResourcesOfService,
   state: PacemakerState,
+  crashLoops: CrashLoops,
 ): PacemakerServiceStatus | undefined {
   const { resources } = service;
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
     return { kind: 'duplicate' };
-  if (isServedDespiteFailures(service, state)) {
-    const [failure] = resources.flatMap((each) => listInstanceFailures(each, state));
-    return failure && createStatus('degraded', failure);
-  }
+  if (hasServingInstance(service, state))
+    return judgeFailedInstances(service, state, crashLoops);
   const faulty = resources.filter(
     (each) =>
       each.blocked ||
@@ -151,8 +157,28 @@ function findFault(
   };
 }
 
-/** Whether a clone or bundle serves its clients from a node on which no instance has failed. */
-function isServedDespiteFailures(
+/** Returns the status of a clone or bundle that has both a failed and a serving instance. */
+function judgeFailedInstances(
+  { resources }: ResourcesOfService,
+  state: PacemakerState,
+  crashLoops: CrashLoops,
+): PacemakerServiceStatus | undefined {
+  for (const resource of resources) {
+    const effect = findWhyClientsAreAffected(resource, state, crashLoops);
+    if (effect === undefined) continue;
+    const status = createStatus('failed', listInstanceFailures(resource, state)[0]);
+    return {
+      ...status,
+      reason: `${status.reason}, and ${effect}`,
+      hasManagedFault: !isUnmanaged(resource),
+    };
+  }
+  const [failure] = resources.flatMap((each) => listInstanceFailures(each, state));
+  return failure && createStatus('degraded', failure);
+}
+
+/** Whether a clone or bundle has a serving instance on a node on which no instance has failed. */
+function hasServingInstance(
   { resources }: ResourcesOfService,
   state: PacemakerState,
 ): boolean {

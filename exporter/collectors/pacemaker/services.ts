@@ -49,6 +49,8 @@ export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
     text: 'might not fail over',
     failover: 'unknown',
   },
+  lacksReplica: { level: 'warning', text: 'might not fail over', failover: 'unknown' },
+  unjudged: { level: 'unknown', text: 'might not fail over', failover: 'unknown' },
 };
 
 /**

@@ -107,6 +107,8 @@ export interface PacemakerState {
    */
   readonly resources: readonly PacemakerResource[];
   readonly findings?: readonly SimulatedResourceRisk[];
+  /** By resource ID. A promotable resource without an entry is judged by its promotion scores. */
+  readonly databases?: ReadonlyMap<string, Database>;
   /** The result of simulating a reboot of the local node. */
   readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
@@ -162,10 +164,30 @@ export interface PacemakerNode {
   readonly fencedBy: readonly (readonly string[])[];
 }
 
+/** What pacemaker-status knows about a promotable resource from its table of agents. */
+export interface Database {
+  /** The node attribute that shows whether a replica replicates, if there is one. */
+  readonly stateAttribute: string | undefined;
+  /** The nodes whose replica runs, but does not replicate. */
+  readonly notReplicating: readonly string[];
+  /** A former primary becomes a replica by itself. */
+  readonly rejoins: boolean;
+  /** Unpromoted instances hold parts of the data, so the scheduler's results prove nothing. */
+  readonly isScaleOut: boolean;
+}
+
+/**
+ * What has become of the failure of an instance of a clone or bundle:
+ *
+ * - 'current': the instance is still failed, or the resource has not served its clients since.
+ * - 'dormant': the resource has served without the instance, whose restart revives the failure.
+ * - 'recovered': the instance has worked again, or is assumed to have.
+ */
+export type FailureStage = 'current' | 'dormant' | 'recovered';
+
 /** A failure of an instance, after which its clone or bundle has served its clients. */
 export interface PastFailure extends ResourceFailureEvent {
-  /** The instance has worked again, or is assumed to have. Otherwise it is still stopped. */
-  readonly isRecovered: boolean;
+  readonly stage: Exclude<FailureStage, 'current'>;
 }
 
 /** A primitive resource with all its instances, or the containers of a bundle. */
@@ -207,6 +229,8 @@ export interface PacemakerResource {
   readonly drbdResource?: string | undefined;
   /** The resources and tickets without which this resource cannot run. */
   readonly dependencies: readonly ConstraintTarget[];
+  /** The resources with which this resource prefers to share a node, by a finite score. */
+  readonly optionalColocations?: readonly ConstraintTarget[];
   /** The resources with which this resource may not share a node. */
   readonly antiColocations?: readonly ConstraintTarget[];
   /** An active instance has no recurring monitor, so Pacemaker would not notice a crash. */

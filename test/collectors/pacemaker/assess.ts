@@ -22,20 +22,26 @@ export interface Assessment {
 
 /**
  * Assesses a Pacemaker status. `predict` returns the failover prediction of the exporter
- * on a node. By default, each node has an exporter that finds no blockers.
+ * on a node. By default, each node has an exporter that finds no blockers. Without `time`,
+ * nothing that depends on the age of a failure is reported.
  */
 export function assess(
   state: PacemakerState,
   predict: (node: string) => NodeFailoverPrediction | undefined = () => ({
     blockedResources: [],
   }),
+  time?: number,
 ): Assessment {
   const peerReports: Record<number, NodeReportSharedWithPeers> = {};
   for (const { id, name } of state.nodes) {
     const prediction = id === undefined ? undefined : predict(name);
     if (id !== undefined && prediction) peerReports[id] = prediction;
   }
-  const cluster = { pacemaker: createReading(state), peerReports };
+  const cluster = {
+    pacemaker: createReading(state),
+    peerReports,
+    time: time as number,
+  };
   return {
     services: assessServices(state, cluster).manager.services,
     problems: runCollectorChecks(pacemakerCollector, cluster).failing,

@@ -101,10 +101,10 @@ describe('beside an instance that serves the clients', () => {
     expect(listIdentities(stopped, restarting)).toEqual(DEGRADED);
   });
 
-  test('a failure that on-fail=ignore covers refuses no harmless reboot', () => {
+  test('a failure that on-fail=ignore covers refuses only the reboots of the working instances', () => {
     const active = [primary, { ...failedReplica, failureIgnored: true }];
     expect(replay(buildState({ active })).problems).toMatchObject([
-      { blocksRebootOf: [] },
+      { blocksRebootOf: ['node1'] },
     ]);
   });
 
@@ -192,6 +192,18 @@ describe('while no instance serves the clients', () => {
       ).toEqual(STARTING);
     },
   );
+
+  test('an outage does not revive the failure of an instance that had been stopped before it', () => {
+    const stopped = buildState({ active: [primary], failed: false });
+    const starting = buildState({ starting: ['node2'], busySince: NOW });
+    expect(listIdentities(stopped, starting)).toEqual(STARTING);
+  });
+
+  test('a past failure stays past, although a joining node omits it for a moment', () => {
+    const joining = { ...recovered, events: [] };
+    const starting = buildState({ starting: ['node2'], busySince: NOW });
+    expect(listIdentities(recovered, joining, starting)).toEqual(STARTING);
+  });
 
   test('an exporter that starts during a standby does not bring back an old failure', () => {
     const build = (db: Partial<PacemakerResource>) =>

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
+  parseRebootSimulation,
   parseSimulatedObstacles,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
@@ -199,8 +200,15 @@ export class Scheduler {
     );
   }
 
+  /** Lists the risks of a node's simulated reboot, such as "stops db". */
+  listRebootRisks(node: string): string[] | undefined {
+    return parseRebootSimulation(this.#search('proof', node))?.risks.map(
+      ({ kind, resource }) => `${kind} ${resource}`,
+    );
+  }
+
   /** Runs the helper's search, optionally for the failure of a node. */
-  #search(step: 'explain' | 'stops', failedNode = ''): string {
+  #search(step: 'explain' | 'stops' | 'proof', failedNode = ''): string {
     const show = `crm_mon --output-as=xml --inactive --exclude=all --include=${sections}`;
     this.#run('sh', ['-c', `${show} >status.xml`]);
     return this.#runHelper(step, failedNode);

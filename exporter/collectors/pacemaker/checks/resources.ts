@@ -99,7 +99,7 @@ export const PacemakerCloneNotInterleaved = defineCheck({
   find: ({ riskProblems }) => riskProblems,
 });
 
-/** Fails when one instance of a clone has failed, is stopped or cannot be promoted, while the others work. */
+/** Fails when one instance of a clone has failed, is stopped, cannot be promoted or does not replicate, while the others work. */
 export const PacemakerCloneDegraded = defineCheckVariants(
   {
     id: 'PacemakerCloneDegraded',
@@ -123,6 +123,12 @@ export const PacemakerCloneDegraded = defineCheckVariants(
     failed: {
       // During a planned start or stop, crm_mon can also show a failure that is over.
       summary: '{resource} is marked as failed on {node}',
+      rebootRefusal: { kind: 'harmful', permanent: false },
+    },
+    notReplicating: {
+      summary: '{resource} is not replicating on {node}',
+      impact:
+        'This replica cannot take over, and synchronous commits can hang if another one stops.',
       rebootRefusal: { kind: 'harmful', permanent: false },
     },
   },

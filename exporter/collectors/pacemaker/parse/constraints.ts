@@ -29,7 +29,7 @@ interface ResourceSet {
   readonly requiresAny?: boolean;
 }
 
-/** Adds the dependencies and anti-colocations that groups and mandatory constraints define. */
+/** Adds the dependencies, optional colocations and anti-colocations that groups and constraints define. */
 export function addDependenciesAndAntiColocations(
   resources: readonly PacemakerResource[],
   cib: Cib,
@@ -38,6 +38,10 @@ export function addDependenciesAndAntiColocations(
     ...cib.groups.flatMap((members) => chainMembers(members)),
     ...cib.constraints.flatMap(readDependencies),
   ]);
+  const getOptionalColocations = indexByPrimitive(
+    cib,
+    cib.constraints.flatMap(readOptionalColocations),
+  );
   const getAntiColocations = indexByPrimitive(
     cib,
     cib.constraints.flatMap(readAntiColocations),
@@ -45,6 +49,7 @@ export function addDependenciesAndAntiColocations(
   return resources.map((resource) => ({
     ...resource,
     dependencies: getDependencies(resource.id),
+    optionalColocations: getOptionalColocations(resource.id),
     antiColocations: getAntiColocations(resource.id),
   }));
 }
@@ -99,13 +104,8 @@ function readDependencies(constraint: XmlElement): Edge[] {
       .flatMap(({ members }) => members)
       .map((id) => [id, relation]);
   }
-  if (tagName === 'rsc_colocation' && parseScore(attributes.score) >= SCORE_INFINITY) {
-    const dependentsFirst = getSetsOr(
-      createSide(attributes.rsc, attributes['rsc-role']),
-      createSide(attributes['with-rsc'], attributes['with-rsc-role']),
-    );
-    return chainSets(dependentsFirst.reverse(), { colocated: true });
-  }
+  if (tagName === 'rsc_colocation' && parseScore(attributes.score) >= SCORE_INFINITY)
+    return readColocation(constraint);
   if (tagName !== 'rsc_order') return [];
   const { kind, score, first, then, symmetrical } = attributes;
   const {
@@ -121,6 +121,25 @@ function readDependencies(constraint: XmlElement): Edge[] {
     getSetsOr(createSide(first, firstAction), createSide(then, thenAction)),
     { ordered: symmetrical !== 'false' },
   );
+}
+
+/** Returns the edges for a colocation constraint with a positive score below INFINITY. */
+function readOptionalColocations(constraint: XmlElement): Edge[] {
+  const score = parseScore(constraint.attributes.score);
+  const isOptional = score > 0 && score < SCORE_INFINITY;
+  return constraint.tagName === 'rsc_colocation' && isOptional
+    ? readColocation(constraint)
+    : [];
+}
+
+function readColocation(constraint: XmlElement): Edge[] {
+  const { attributes } = constraint;
+  const sets = listChildren(constraint, 'resource_set').map(readResourceSet);
+  const sides = [
+    createSide(attributes.rsc, attributes['rsc-role']),
+    createSide(attributes['with-rsc'], attributes['with-rsc-role']),
+  ];
+  return chainSets((sets.length > 0 ? sets : sides).reverse(), { colocated: true });
 }
 
 /**

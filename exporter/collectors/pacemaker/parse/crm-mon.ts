@@ -45,6 +45,7 @@ import {
 import { readCibFencingTimeouts } from './settings.ts';
 import {
   attachObstaclesToResources,
+  parseDatabases,
   parseRebootSimulation,
   parseSimulatedObstacles,
   parseSimulatedResourceRisks,
@@ -98,6 +99,7 @@ export function parsePacemakerStatus(
     source: { statusXml, cib },
     fencingTimeouts: readCibFencingTimeouts(cib, state.resources, root),
     findings: parseSimulatedResourceRisks(reasonsXml),
+    databases: parseDatabases(reasonsXml),
     reboot: parseRebootSimulation(reasonsXml),
     attributes: readNodeAttributes(
       findChild(root, 'node_attributes'),

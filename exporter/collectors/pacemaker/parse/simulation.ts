@@ -8,6 +8,7 @@ import {
   listInstancesServingClients,
 } from '../resource-status.ts';
 import {
+  type Database,
   type PacemakerResource,
   type PacemakerState,
   REBOOT_ASSUMPTION_KINDS,
@@ -59,13 +60,33 @@ const readCause = ({ attributes }: XmlElement): ResourceObstacle => ({
  */
 export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[] =>
   parseXml(xml)
-    .filter(({ tagName }) => !['reason', 'reboot', 'proof', 'limit'].includes(tagName))
+    .filter(
+      ({ tagName }) =>
+        !['reason', 'reboot', 'proof', 'limit', 'database'].includes(tagName),
+    )
     .map(({ tagName, attributes: { resource, node, other } }) => ({
       ...readKind(tagName, SIMULATED_RESOURCE_RISK_KINDS),
       resource: `${resource}`,
       node: node ?? '',
       otherNode: other ?? '',
     }));
+
+/** Parses the `database` elements in reasons.xml. The result is keyed by resource ID. */
+export const parseDatabases = (xml: string): ReadonlyMap<string, Database> =>
+  new Map(
+    parseXml(xml)
+      .filter(({ tagName }) => tagName === 'database')
+      .map((element) => [String(element.attributes.resource), readDatabase(element)]),
+  );
+
+const readDatabase = (element: XmlElement): Database => ({
+  stateAttribute: element.attributes.attribute ?? undefined,
+  notReplicating: listChildren(element, 'notReplicating').map(({ attributes }) =>
+    String(attributes.node),
+  ),
+  rejoins: element.attributes.rejoins !== 'false',
+  isScaleOut: element.attributes['scale-out'] === 'true',
+});
 
 /** Parses the simulated reboot of the local node: the `proof` element of reasons.xml, if any. */
 export function parseRebootSimulation(xml: string): RebootSimulation | undefined {

@@ -211,13 +211,23 @@ function reportRisk(
         },
       );
     case 'degraded':
-      return report(
-        kind,
-        describeLostInstance(resource, otherNode, state),
-        'crm_mon --one-shot --inactive --failcounts',
-      );
+      return {
+        ...report(
+          kind,
+          describeLostInstance(resource, otherNode, state),
+          'crm_mon --one-shot --inactive --failcounts',
+        ),
+        rebootRefusal: { permanent: !mayInstanceReturn(resource, otherNode, state) },
+      };
   }
 }
+
+/** Whether a lost instance only lacks its promotion score, or a healthy node. Agents set both. */
+const mayInstanceReturn = (id: string, node: string, state: PacemakerState): boolean =>
+  findNodeByName(state, node)?.unhealthy === true ||
+  findResourceById(state, id)?.active.some(
+    (each) => each.node === node && !each.failed,
+  ) === true;
 
 function describeLostInstance(id: string, node: string, state: PacemakerState): string {
   const { blocked, active = [] } = findResourceById(state, id) ?? {};

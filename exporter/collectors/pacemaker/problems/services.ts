@@ -7,6 +7,7 @@ import { HOUR_SECONDS } from '../../../util/time.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import { PacemakerCloneDegraded } from '../checks/resources.ts';
 import * as checks from '../checks/services.ts';
+import { listWorkingNodes } from '../databases.ts';
 import { listFallbackNodes } from '../failed-failover.ts';
 import { isUnmanaged, listInstanceFailures } from '../resource-status.ts';
 import { listNodesServingClients } from '../service-groups.ts';
@@ -35,7 +36,12 @@ function findServiceProblem(
   const { name: resource, resources, status } = service;
   const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
   const nodes = node === undefined ? listNodesServingClients(service) : [node];
-  const blocksRebootOf = nodes.filter((each) => blocksReboot(service, each));
+  const blocksRebootOf = [
+    ...new Set([
+      ...nodes.filter((each) => blocksReboot(service, each)),
+      ...listNodesBesideIgnoredFailures(service, state),
+    ]),
+  ];
   const details = { cause, command, blocksRebootOf, owners: nodes };
   const isUnderMaintenance = resources.some(isUnmanaged) && !status.hasManagedFault;
   const forSeconds = isUnderMaintenance ? UNMANAGED_DELAY_SECONDS : undefined;
@@ -80,6 +86,7 @@ function findServiceProblem(
           ...details,
           forSeconds,
           followsFromQuorumLoss: command === SHOW_VOTES_COMMAND,
+          rebootRefusal: status.mayPass ? { permanent: false } : undefined,
         },
       );
     case 'failoverUnknown':
@@ -97,7 +104,15 @@ function findServiceProblem(
             : undefined,
         },
       );
-    // findMultipleActiveProblems() reports this kind.
+    case 'unjudged':
+      // The operator can do nothing about it, and a blocker of its own refuses the reboots.
+      return createProblem(
+        checks.PacemakerFailoverUnknown,
+        { resource },
+        { ...details, forSeconds: Infinity, blocksRebootOf: [] },
+      );
+    // findRebootRiskAndCloneProblems() and findMultipleActiveProblems() report these two kinds.
+    case 'lacksReplica':
     case 'duplicate':
     case 'disabled':
     case 'stoppedIntentionally':
@@ -107,6 +122,18 @@ function findServiceProblem(
       return undefined;
   }
 }
+
+/**
+ * Lists the working instances of a clone in which another one fails with `on-fail=ignore`. The
+ * scheduler counts that one as working, so the simulated reboot does not miss it.
+ */
+const listNodesBesideIgnoredFailures = (
+  { resources }: ServiceWithStatus,
+  state: PacemakerState,
+): string[] =>
+  resources
+    .filter(({ active }) => active.some((each) => each.failed && each.failureIgnored))
+    .flatMap((resource) => listWorkingNodes(resource, state));
 
 /** Extends the refusal of reboots to the nodes that could run a service which is down. */
 function blockFallbackNodes(

@@ -2,6 +2,11 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks/resources.ts';
+import {
+  explainReplicas,
+  listNodesNotReplicating,
+  listWorkingNodes,
+} from '../databases.ts';
 import { findResourceById } from '../lookup.ts';
 import {
   getCompleteRebootSimulation,
@@ -10,7 +15,11 @@ import {
 } from '../reboot-simulation.ts';
 import { createFailureObstacle, isCloned } from '../resource-status.ts';
 import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
-import type { PacemakerState, SimulatedResourceRisk } from '../state.ts';
+import type {
+  PacemakerResource,
+  PacemakerState,
+  SimulatedResourceRisk,
+} from '../state.ts';
 import {
   createRebootWouldDuplicateProblem,
   createRebootWouldStopProblem,
@@ -34,10 +43,27 @@ export function findRebootRiskAndCloneProblems(
   );
   const isRedundant = ({ kind, resource }: SimulatedResourceRisk): boolean =>
     (kind === 'failed' || kind === 'unfit') && withOwnProblem.has(resource);
-  return (state.findings ?? [])
-    .filter((finding) => !isRedundant(finding))
-    .flatMap((finding) => reportFinding(finding, state) ?? []);
+  return [
+    ...(state.findings ?? [])
+      .filter((finding) => !isRedundant(finding))
+      .flatMap((finding) => reportFinding(finding, state) ?? []),
+    ...state.resources.flatMap((resource) => reportReplicas(resource, state)),
+  ];
 }
+
+/** Reports each replica that does not replicate. As a lost instance, it forbids the loss of another. */
+const reportReplicas = (
+  resource: PacemakerResource,
+  state: PacemakerState,
+): Problem[] =>
+  listNodesNotReplicating(resource, state).map((node) => {
+    const { text: cause, command } = explainReplicas(resource, [node], state);
+    return createProblem(
+      checks.PacemakerCloneDegraded.notReplicating,
+      { resource: resource.id, node },
+      { cause, command, blocksRebootOf: listWorkingNodes(resource, state) },
+    );
+  });
 
 function reportFinding(
   finding: SimulatedResourceRisk,
@@ -94,7 +120,10 @@ function reportDegradedClone(
   const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
   if (!stillApplies || instance?.failed || found.starting.includes(node))
     return undefined;
-  const obstacle = { ...createFailureObstacle(state, resource, node), kind };
+  const obstacle =
+    kind === 'failed'
+      ? createFailureObstacle(state, resource, node)
+      : { kind, name: resource, nodes: [node] };
   const { text, command } = explainObstacleWithNextStep(obstacle);
   return createProblem(
     checks.PacemakerCloneDegraded[kind === 'failed' ? 'stopped' : 'unpromoted'],

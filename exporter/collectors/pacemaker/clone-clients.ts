@@ -1,0 +1,93 @@
+import { formatList } from '../../util/text.ts';
+import {
+  findLastFailure,
+  findResourceById,
+  listResourcesColocatedWith,
+  listResourcesOrderedAfter,
+} from './lookup.ts';
+import {
+  findWhyResourceIsDown,
+  hasCurrentFailure,
+  isCloned,
+  isWantedButNotServing,
+  listFailedNodes,
+  listInstancesServingClients,
+} from './resource-status.ts';
+import type { PacemakerResource, PacemakerState } from './state.ts';
+
+/** The nodes on which a plain clone keeps failing, by resource ID. */
+export type CrashLoops = ReadonlyMap<string, readonly string[]>;
+
+/**
+ * For how long an instance that has failed repeatedly counts as not working. It is not longer than
+ * the delay of PacemakerResourceDown, so an instance that has recovered for good causes no page.
+ */
+const CRASH_LOOP_MS = 120_000;
+
+/** Finds the instances of plain clones that have failed more than once, and recently. */
+export function findCrashLoops(state: PacemakerState, nowMs: number): CrashLoops {
+  const loops = new Map<string, string[]>();
+  for (const { resource: id, node, count, lastFailureAt } of state.failures) {
+    const resource = count > 1 ? findResourceById(state, id) : undefined;
+    if (!resource?.failed || resource.promotable || !isCloned(resource)) continue;
+    const failedAt = lastFailureAt ?? findLastFailure(state, id, [node])?.time ?? 0;
+    if (nowMs - failedAt < CRASH_LOOP_MS)
+      loops.set(id, [...(loops.get(id) ?? []), node]);
+  }
+  return loops;
+}
+
+/**
+ * Says why a failed instance of a clone affects the clients, although an instance runs on another
+ * node. The result is a clause, or undefined if the clone serves its clients.
+ */
+export function findWhyClientsAreAffected(
+  clone: PacemakerResource,
+  state: PacemakerState,
+  crashLoops: CrashLoops,
+): string | undefined {
+  // During a planned start, crm_mon shows a past failure again, and dependents wait as usual.
+  if (!hasCurrentFailure(clone, state)) return undefined;
+  const failedNodes = listFailedNodes(clone, state);
+  if (failedNodes.length === 0) return undefined;
+
+  const others = listInstancesServingClients(clone)
+    .filter(({ node, stopping }) => !stopping && !failedNodes.includes(node))
+    .map(({ node }) => node);
+  const looping = crashLoops.get(clone.id);
+  if (looping && others.every((node) => looping.includes(node)))
+    return `it keeps failing on ${formatList(others)}`;
+
+  const colocated = listResourcesColocatedWith(state, clone.id);
+  const stranded = colocated.find((each) => isTiedToNodes(each, failedNodes));
+  if (stranded) return `${stranded.id} is colocated with the failed instance`;
+
+  const mandatory = colocated.filter(({ dependencies }) =>
+    dependencies.some(({ resource }) => resource === clone.id),
+  );
+  const waiting = [...listResourcesOrderedAfter(state, clone.id), ...mandatory].find(
+    (each) => isWaitingFor(each, clone, state),
+  );
+  return waiting && `${waiting.id} waits for its recovery`;
+}
+
+/** Whether a resource serves clients from one of the nodes, and no instance of it can stand in. */
+function isTiedToNodes(resource: PacemakerResource, nodes: readonly string[]): boolean {
+  const serving = listInstancesServingClients(resource);
+  const affected = serving.filter(({ node }) => nodes.includes(node));
+  return (
+    affected.length > 0 &&
+    (resource.isUnique === true || affected.length === serving.length)
+  );
+}
+
+/** Whether a resource that depends on a clone is down, and has no reason of its own. */
+function isWaitingFor(
+  dependent: PacemakerResource,
+  clone: PacemakerResource,
+  state: PacemakerState,
+): boolean {
+  if (!isWantedButNotServing(dependent)) return false;
+  const { kind, name } = findWhyResourceIsDown(dependent, state);
+  return kind === 'simulationPending' || (kind === 'failed' && name === clone.id);
+}

@@ -1,0 +1,143 @@
+import { expect, test } from 'vitest';
+import { formatRebootAnswer } from '../../../exporter/cli/may-reboot/command.ts';
+import { pacemakerMetrics } from '../../../exporter/collectors/pacemaker/metrics.ts';
+import {
+  parseDatabases,
+  parseRebootSimulation,
+} from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { serializeStatusV1 } from '../../../exporter/http/api/status-v1.ts';
+import type { ClusterEvent } from '../../../exporter/model/event.ts';
+import type { FailoverBlocker } from '../../../exporter/model/service.ts';
+import { evaluate } from '../../support/evaluate.ts';
+import { decideReboot } from '../../support/reboot.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
+
+interface Situation {
+  readonly instances?: readonly string[];
+  readonly risks?: string;
+  readonly blocker?: FailoverBlocker;
+  readonly acceptsUnknown?: boolean;
+}
+
+const DATABASE = { clone: 'db-clone', promotable: true };
+
+/** Asks whether node1 may reboot. By default, it has the primary of db, and node2 the replica. */
+function ask(
+  reasonsXml: string,
+  {
+    instances = ['node1*', 'node2'],
+    risks = '',
+    blocker,
+    acceptsUnknown,
+  }: Situation = {},
+) {
+  const pacemaker = buildPacemaker([buildResource('db', instances, DATABASE)], {
+    databases: parseDatabases(reasonsXml),
+    reboot: parseRebootSimulation(
+      `<proof node="node1" state="complete">${risks}</proof>`,
+    ),
+  });
+  const cluster = buildCluster({ pacemaker });
+  const report = {
+    ...cluster.peerReports[1],
+    blockedResources: ['db'],
+    failoverBlockers: blocker && [blocker],
+  };
+  const state = blocker
+    ? evaluate({ ...cluster, peerReports: { ...cluster.peerReports, 1: report } })
+    : cluster;
+  return decideReboot(state, 'node1', { acceptsUnknown });
+}
+
+const NOT_REJOINING =
+  '<database resource="db" attribute="db-data-status" rejoins="false"/>';
+
+test('an approval says that the former primary will not rejoin, and links the runbook', () => {
+  const answer = ask(NOT_REJOINING);
+  expect(answer).toMatchObject({ yes: true, notRejoining: ['db'], assumptions: [] });
+  expect(formatRebootAnswer(answer)).toMatch(
+    /^Does not rejoin: db\. .*runbooks\.md#rebuild-a-former-primary$/m,
+  );
+});
+
+test.each([
+  ['a replica', ['node1', 'node2*']],
+  ['the only instance', ['node1*']],
+])('%s returns as it was', (_, instances) => {
+  expect(ask(NOT_REJOINING, { instances }).notRejoining).toBeUndefined();
+});
+
+test('an approval says so if a database is judged only by its promotion scores', () => {
+  expect(ask('').assumptions).toEqual([
+    expect.stringContaining('promotion scores of db'),
+  ]);
+  expect(ask('', { instances: ['node2*', 'node3'] }).assumptions).toEqual([]);
+});
+
+test('the reboot of a node of a scale-out system is unknown, and that of another node is not', () => {
+  const xml = '<database resource="db" scale-out="true"/>';
+  const instances = ['node1', 'node2*'];
+  expect(ask(xml, { instances })).toMatchObject({ yes: false, verdict: 'unknown' });
+  expect(ask(xml, { instances, acceptsUnknown: true }).yes).toBe(true);
+  expect(ask(xml, { instances: ['node2*', 'node3'] }).yes).toBe(true);
+});
+
+test('a replica that does not replicate refuses the reboot of the last working one', () => {
+  const xml =
+    '<database resource="db" attribute="master-db"><notReplicating node="node2"/></database>';
+  expect(ask(xml, { instances: ['node1', 'node2', 'node3*'] })).toMatchObject({
+    verdict: 'harmful',
+    code: 'PacemakerCloneDegraded',
+    permanent: false,
+  });
+  // The finding is older than the promotion.
+  expect(ask(xml, { instances: ['node1', 'node2*', 'node3'] }).yes).toBe(true);
+});
+
+test.each([true, undefined])(
+  'waiting is ruled out only if the obstacle to the failover cannot pass (mayPass: %s)',
+  (mayPass) => {
+    const blocker = {
+      resources: ['db'],
+      cause: 'no score',
+      command: 'crm_mon',
+      mayPass,
+    };
+    expect(ask('', { blocker, risks: '<stops resource="db"/>' })).toMatchObject({
+      code: 'PacemakerFailoverNotReady',
+      permanent: !mayPass,
+    });
+  },
+);
+
+test('waiting may help if a lost primary still runs, and only lacks its score', () => {
+  const risks = '<degraded resource="db" other="node2"/>';
+  expect(ask('', { risks })).toMatchObject({ yes: false, permanent: false });
+  expect(ask('', { risks, instances: ['node1*', 'node3'] }).permanent).toBe(true);
+});
+
+test.each([
+  ['<database resource="db" attribute="master-db"/>', true],
+  ['<database resource="db"><notReplicating node="node2"/></database>', undefined],
+  ['<database resource="db" scale-out="true"/>', undefined],
+])('with %s, pacemaker_failover_ready of the primary is %s', (xml, expected) => {
+  const db = buildResource('db', ['node1*', 'node2', 'node3'], DATABASE);
+  const pacemaker = buildPacemaker([db], { databases: parseDatabases(xml) });
+  const metric = pacemakerMetrics.find(
+    ({ name }) => name === 'pacemaker_failover_ready',
+  );
+  expect(metric?.read(buildCluster({ pacemaker }))).toEqual([
+    [{ resource: 'db', node: 'node1' }, expected],
+  ]);
+});
+
+test('a stopped database was last on its primary, although a replica stopped later', () => {
+  const events: ClusterEvent[] = [
+    { kind: 'stopped', resource: 'db', node: 'node2', time: 3_000 },
+    { kind: 'stopped', resource: 'db', node: 'node1', time: 2_000 },
+    { kind: 'promoted', resource: 'db', node: 'node1', time: 1_000 },
+  ];
+  const pacemaker = buildPacemaker([buildResource('db', [], DATABASE)]);
+  const { services } = serializeStatusV1(buildCluster({ pacemaker, events }));
+  expect(services[0]?.lastNode).toBe('node1');
+});
