@@ -11,11 +11,11 @@ test.each([
   ...PAST_RELEASES.map((release) => getReleasedFilePath(release, 'update-cluster.yml')),
   'config/update-cluster.yml',
 ])('%s takes the lock, and runs only the stop commands of an approval', (path) => {
-  const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(
-    readFileSync(path, 'utf8'),
-  );
+  const plays: { tasks: { command?: string; loop?: string; when?: string }[] }[] =
+    parse(readFileSync(path, 'utf8'));
   const tasks = plays.flatMap((play) => play.tasks);
   const requests = tasks
+    .filter(({ when }) => when === undefined)
     .flatMap(({ command }) => command ?? [])
     .map((command) => parseCommandLine(command.split(' ').slice(1)))
     .filter(({ action }) => action === 'may-reboot');
@@ -41,4 +41,15 @@ test.each([
       STOP_COMMAND,
     ]);
   }
+});
+
+test('the playbook recognizes an approval after which a former primary does not rejoin', () => {
+  const playbook = readFileSync('config/update-cluster.yml', 'utf8');
+  const [, pattern] =
+    /when: approval.stdout_lines \| select\('match', '(.+?)'\)/.exec(playbook) ?? [];
+  const isRecognized = (notRejoining: readonly string[]): boolean =>
+    new RegExp(`^${pattern}`, 'm').test(
+      formatRebootAnswer({ yes: true, reason: '', notRejoining }),
+    );
+  expect([isRecognized(['db']), isRecognized([])]).toEqual([true, false]);
 });
