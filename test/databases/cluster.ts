@@ -1,5 +1,6 @@
 import { copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RebootAnswer } from '../../exporter/model/reboot.ts';
 import { enableTwoNode } from '../lab/corosync-conf.ts';
 import { createOptionsWithStateDir, Exporter, isUp } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
@@ -8,20 +9,22 @@ import { getStatefulAgentPath, Pacemaker } from '../lab/pacemaker.ts';
 import { pollUntil, readProcFile, sendSignal } from '../lab/processes.ts';
 import { buildRelease, type Release } from '../lab/releases.ts';
 import { startPacemakerHelper } from '../lab/services.ts';
-import { createCib, type Layout } from './cib.ts';
+import { createCib, isPromotable, type Layout } from './cib.ts';
 
 /** An operation of the agent that can be slow, or fail. */
 export type Action = 'start' | 'stop' | 'promote' | 'demote';
 
-/** What the agent's own files say about the instance on a node. */
+/** What the database itself says about the instance on a node. A `stale` replica does not replicate. */
 export interface Instance {
   readonly nodeid: number;
-  readonly state: 'replica' | 'primary' | 'broken' | 'stopped' | Action;
+  readonly state: 'replica' | 'primary' | 'stale' | 'broken' | 'stopped' | Action;
   /** It has failed, and has not been started since. */
   readonly hasFailed: boolean;
 }
 
 const TIMEOUT_MS = 180_000;
+/** For how long the exporter may distrust an instance that has crashed twice, with a margin for the monitor. */
+const CRASH_LOOP_MS = 135_000;
 
 /** A real cluster with exporters, whose Pacemaker runs the database of the file `agent`. */
 export class DatabaseCluster {
@@ -32,23 +35,36 @@ export class DatabaseCluster {
   readonly standbyNodes = new Set<number>();
   /** When the operator last ran a command, or a node was switched on or off. */
   changedAt = 0;
+  /** What the steps themselves have found wrong. */
+  readonly violations: string[] = [];
+  /** Adds a line to the log of the sequence. */
+  note: (text: string) => unknown = () => {};
+  readonly #crashTimes = new Map<number, number[]>();
   readonly #release: Release;
   readonly #pacemakers = new Map<number, Pacemaker>();
 
-  private constructor(lab: Lab, layout: Layout, release: Release) {
+  constructor(lab: Lab, layout: Layout, release: Release) {
     this.lab = lab;
     this.layout = layout;
     this.#release = release;
   }
 
   /** Starts Corosync. `start` starts the rest, so that the caller can remove the lab if that fails. */
-  static async create(layout: Layout, release: Release): Promise<DatabaseCluster> {
+  static async create<Cluster>(
+    this: new (
+      lab: Lab,
+      layout: Layout,
+      release: Release,
+    ) => Cluster,
+    layout: Layout,
+    release: Release,
+  ): Promise<Cluster> {
     const lab = await Lab.up({
       nodes: layout.nodes,
       ...(layout.nodes === 2 && { configure: enableTwoNode }),
     });
     copyFileSync(new URL('agent', import.meta.url), getStatefulAgentPath(lab));
-    return new DatabaseCluster(lab, layout, release);
+    return new this(lab, layout, release);
   }
 
   /** Starts Pacemaker and, once the database works everywhere, the exporters. */
@@ -89,7 +105,31 @@ export class DatabaseCluster {
 
   /** The nodes on which clients can use the database. */
   get servingNodes(): number[] {
-    return this.#listNodes(this.layout.isPromotable ? 'primary' : 'replica');
+    const nodes = this.#listNodes(isPromotable(this.layout) ? 'primary' : 'replica');
+    return this.layout.database === 'address'
+      ? nodes.filter((nodeid) => existsSync(this.#getPath(nodeid, 'Dummy-vip.state')))
+      : nodes;
+  }
+
+  /** Whether the instance of a plain clone has crashed more than once, and recently. */
+  keepsCrashing(nodeid: number): boolean {
+    const [last = 0, ...earlier] = this.#crashTimes.get(nodeid) ?? [];
+    return (
+      !isPromotable(this.layout) &&
+      earlier.length > 0 &&
+      Date.now() - last < CRASH_LOOP_MS
+    );
+  }
+
+  /** Whether the helper on a node has yet to simulate its latest status. */
+  isSimulating(nodeid: number): boolean {
+    const [status, reasons] = ['status', 'reasons'].map(
+      (name) =>
+        /<!-- \d+ -->\n$/.exec(
+          readProcFile(this.#getPath(nodeid, `corosync-exporter/${name}.xml`)),
+        )?.[0],
+    );
+    return status !== reasons;
   }
 
   /** Whether the agent is running an operation. */
@@ -98,6 +138,7 @@ export class DatabaseCluster {
   }
 
   crash(nodeid: number): void {
+    this.#crashTimes.set(nodeid, [Date.now(), ...(this.#crashTimes.get(nodeid) ?? [])]);
     writeFileSync(this.#getPath(nodeid, 'db-failed.state'), '');
     rmSync(this.#getPath(nodeid, 'db.state'), { force: true });
   }
@@ -114,9 +155,9 @@ export class DatabaseCluster {
     writeFileSync(this.#getPath(nodeid, `db-${action}.fail`), '');
   }
 
-  /** Makes the next such action slow, on each node. */
-  slowDownOnce(action: Action, seconds: number): void {
-    for (const nodeid of this.poweredNodes)
+  /** Makes the next such action slow, by default on each node. */
+  slowDownOnce(action: Action, seconds: number, nodes = this.poweredNodes): void {
+    for (const nodeid of nodes)
       writeFileSync(this.#getPath(nodeid, `db-${action}.slow`), `${seconds}`);
   }
 
@@ -149,6 +190,7 @@ export class DatabaseCluster {
       for (const pid of listNamespaceProcesses(this.lab.node(nodeid).namespace))
         sendSignal(pid, signal);
     this.#removeFiles(nodeid, /\.(state|pid)$|^corosync-exporter$/);
+    await this.afterPowerLoss(nodeid);
     // The fence agent does nothing, so a node that booted earlier would survive its fencing.
     await this.waitFor(`the loss of node${nodeid}`, async () =>
       (await this.#exec('crm_mon --one-shot')).stdout.match(
@@ -174,6 +216,22 @@ export class DatabaseCluster {
     this.#startPacemaker(nodeid);
     await this.#startMonitoring(nodeid);
   }
+
+  /** Asks on a node whether it may reboot, once no simulation is running. Takes no lock. */
+  async askForReboot(nodeid: number): Promise<RebootAnswer> {
+    const { exporter } = buildRelease(this.#release);
+    const variable = `STATE_DIRECTORY=${this.lab.node(nodeid).stateDir}`;
+    const command = [variable, exporter, 'may-reboot', '--dry-run', '--json'];
+    return JSON.parse((await this.lab.exec(nodeid, 'env', command)).stdout);
+  }
+
+  /** Removes the lab. */
+  async close(): Promise<void> {
+    await this.lab.down();
+  }
+
+  /** Removes what a real loss of power would, besides processes and state files. */
+  protected async afterPowerLoss(_nodeid: number): Promise<void> {}
 
   /** Waits until a condition holds, and throws if it does not. */
   async waitFor(subject: string, condition: () => unknown): Promise<void> {

@@ -55,7 +55,7 @@ const formatInstances = (instances: readonly Instance[]): string =>
     )
     .join(', ');
 
-/** Compares what the exporters report with the agent's own state. */
+/** Compares what the exporters report with the database's own state. */
 export class PropertyChecker {
   /** The number of times that the exporters were judged. */
   sampleCount = 0;
@@ -111,7 +111,7 @@ export class PropertyChecker {
 
   #observe(): void {
     const { instances, servingNodes } = this.#cluster;
-    const state = formatInstances(instances);
+    const state = `${formatInstances(instances)}, serving [${servingNodes}]`;
     if (state !== this.#state) this.#stateSince = Date.now();
     this.#state = state;
     if (servingNodes.length > 0) this.#lastServedAt = Date.now();
@@ -121,8 +121,7 @@ export class PropertyChecker {
   async #readReports(): Promise<Report[]> {
     const reports = await Promise.all(
       Array.from(this.#cluster.exporters, async ([nodeid, { exporter, startedAt }]) => {
-        const state = await exporter.scrape('/api/v1/state').catch(() => undefined);
-        const isSimulating = /"settling": ?true/.test(state?.body ?? '');
+        const isSimulating = this.#cluster.isSimulating(nodeid);
         const scrape = await exporter.scrape().catch(() => undefined);
         if (scrape?.value('pacemaker_up') !== 1) return [];
         const all = parseSeries(scrape.body, 'corosync_health_check_info');
@@ -143,7 +142,7 @@ export class PropertyChecker {
   *#findFalseReports(report: Report): Iterable<string> {
     const { instances, servingNodes, standbyNodes } = this.#cluster;
     const reportsOutage = hasCheck(report, ...OUTAGE_CHECKS);
-    if (servingNodes.length > 0 && reportsOutage)
+    if (servingNodes.length > 0 && reportsOutage && !this.#servesFromCrashLoop())
       yield 'calls the database down, although it serves its clients';
     if (servingNodes.length === 0 && !reportsOutage && !report.reportsCause)
       yield 'has no critical check, although the database is down';
@@ -157,7 +156,29 @@ export class PropertyChecker {
       const isReported = report.checks.some(({ node }) => node === `node${nodeid}`);
       if (hasFailed && !standbyNodes.has(nodeid) && !isReported)
         yield `says nothing about the failed instance on node${nodeid}`;
+      if (state === 'stale' && !isReported && !report.isSimulating)
+        yield `says nothing about the replica on node${nodeid}, which does not replicate`;
+      if (
+        state === 'replica' &&
+        servingNodes.length > 0 &&
+        !report.isSimulating &&
+        report.checks.some(
+          ({ node, variant }) =>
+            node === `node${nodeid}` && variant === 'notReplicating',
+        )
+      )
+        yield `says that node${nodeid} does not replicate, although it does`;
     }
+  }
+
+  /** An instance that keeps crashing may or may not count as working, beside a failed one. */
+  #servesFromCrashLoop(): boolean {
+    const { instances, workingNodes } = this.#cluster;
+    return (
+      instances.some(({ hasFailed }) => hasFailed) &&
+      workingNodes.length > 0 &&
+      workingNodes.every((nodeid) => this.#cluster.keepsCrashing(nodeid))
+    );
   }
 
   #findDisagreement(reports: readonly Report[]): string[] {
@@ -176,7 +197,7 @@ export class PropertyChecker {
           .sort()
           .join(),
       );
-    if (new Set(results).size <= 1) return [];
+    if (new Set(results).size <= 1 || this.#servesFromCrashLoop()) return [];
     const details = reports.map(
       (each) => `node${each.nodeid} reports ${formatChecks(each)}`,
     );

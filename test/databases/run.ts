@@ -1,7 +1,7 @@
 // npm run test:databases -- [PATTERN] [--parallel N]
 // Plays random faults and planned work on real clusters with a replicated database. The variables
 // SEED, SEQUENCES, STEPS and RELEASE select them and the exporter, and PATTERN selects some by
-// their number.
+// their name, such as "3 postgres".
 import { createHash } from 'node:crypto';
 import { createRandom } from '../../bench/endurance/random.ts';
 import {
@@ -16,7 +16,7 @@ import { chooseStep } from './steps.ts';
 
 const {
   SEED = `${Date.now()}`,
-  SEQUENCES = '20',
+  SEQUENCES = '40',
   STEPS = '15',
   RELEASE = 'current',
 } = process.env;
@@ -25,15 +25,24 @@ console.log(`SEED=${SEED}`);
 // The build blocks this process, which would disturb a running sequence.
 buildRelease(RELEASE);
 
-/** Twenty sequences have each layout with a primary four times, and each plain clone once. */
-const getLayout = (index: number): Layout => ({
-  nodes: 2 + (index % 2),
-  hasFencing: index % 4 >= 2,
-  isPromotable: index % 5 < 4,
-});
+/** The kinds of database, in the order of the sequences. */
+const DATABASES = ['promotable', 'promotable', 'postgres', 'address'] as const;
+
+/** Forty sequences have `promotable` 16 times, `clone` 4 times, and the other two 10 times each. */
+function getLayout(index: number): Layout {
+  const round = Math.floor(index / DATABASES.length);
+  const database = DATABASES[index % DATABASES.length] as Layout['database'];
+  const number = database === 'promotable' ? 2 * round + (index % 2) : round;
+  return {
+    nodes: 2 + (number % 2),
+    // PAF requires fencing.
+    hasFencing: number % 4 >= 2 || database === 'postgres',
+    database: database === 'promotable' && number % 5 === 4 ? 'clone' : database,
+  };
+}
 
 const sequences = Array.from({ length: Number(SEQUENCES) }, (_, index) => ({
-  name: `${index + 1}`,
+  name: `${index + 1} ${getLayout(index).database}`,
   estimatedSeconds: 40 * Number(STEPS),
   async run(): Promise<readonly string[]> {
     // Neighboring seeds would begin with the same choices.

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import { isRelease } from '../lab/releases.ts';
 import { playSequence } from './sequence.ts';
 
-// One short sequence. npm run test:databases plays many random ones. With RELEASE=1.4.0, the
-// first and the last step fail.
+// Short sequences. npm run test:databases plays many random ones. With RELEASE=1.5.0, the one
+// with PostgreSQL fails.
 
 const { RELEASE = '' } = process.env;
 
 test('the exporters call a database down only while it has no primary', async () => {
   const { log, violations, sampleCount } = await playSequence(
-    { nodes: 2, hasFencing: false, isPromotable: true },
+    { nodes: 2, hasFencing: false, database: 'promotable' },
     () => [
       { name: 'crash a replica', nodeid: 2, slowAction: 'start' },
       { name: 'crash a serving instance', nodeid: 1, slowAction: 'promote' },
@@ -19,4 +19,19 @@ test('the exporters call a database down only while it has no primary', async ()
   );
   expect(violations, log.join('\n')).toEqual([]);
   expect(sampleCount).toBeGreaterThanOrEqual(3);
+});
+
+test('beside a PostgreSQL replica that does not replicate, only a harmless reboot is approved', async () => {
+  const { log, violations } = await playSequence(
+    { nodes: 3, hasFencing: true, database: 'postgres' },
+    () => [
+      { name: 'break the replication', nodeid: 2 },
+      { name: 'reboot if approved', nodeid: 3 },
+      { name: 'reboot if approved', nodeid: 2 },
+    ],
+    isRelease(RELEASE) ? RELEASE : 'current',
+  );
+  const text = log.join('\n');
+  expect(violations, text).toEqual([]);
+  expect(text).toMatch(/Do not reboot node3.*node2 may reboot.*Lost rows: 0/s);
 });

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Release } from '../lab/releases.ts';
 import type { Layout } from './cib.ts';
 import { DatabaseCluster } from './cluster.ts';
+import { PostgresCluster } from './postgres-cluster.ts';
 import { PropertyChecker, SETTLE_MS } from './properties.ts';
-import { type PlannedStep, steps } from './steps.ts';
+import { type PlannedStep, type Step, steps } from './steps.ts';
 
 const SAMPLE_INTERVAL_MS = 2_000;
 /** A state that lasts this long is judged two or three times. */
@@ -37,7 +38,9 @@ export async function playSequence(
   plan: (cluster: DatabaseCluster) => Iterable<PlannedStep>,
   release: Release = 'current',
 ): Promise<SequenceResult> {
-  const cluster = await DatabaseCluster.create(layout, release);
+  const cluster = await (layout.database === 'postgres'
+    ? PostgresCluster.create(layout, release)
+    : DatabaseCluster.create(layout, release));
   const checker = new PropertyChecker(cluster);
   const log: string[] = [];
   const violations = new Set<string>();
@@ -45,6 +48,7 @@ export async function playSequence(
   let lastObservation = '';
   const note = (text: string) =>
     log.push(`${new Date().toISOString().slice(11, 19)} ${text}`);
+  cluster.note = note;
   const judge = async (): Promise<void> => {
     const result = await checker.check();
     if (result === undefined) return;
@@ -58,13 +62,15 @@ export async function playSequence(
       note(`step ${++number}: ${describeStep(step)}`);
       const ended = playStep(cluster, checker, step).then(() => true);
       while (!(await Promise.race([ended, sleep(SAMPLE_INTERVAL_MS)]))) await judge();
+      for (const each of cluster.violations.splice(0))
+        violations.add(`step ${number}: ${each}`);
     }
   } catch (error) {
     violations.add(`the lab failed: ${(error as Error).stack}`);
   }
   checker.stop();
   if (violations.size > 0) note(`files are in ${saveFiles(cluster)}`);
-  await cluster.lab.down();
+  await cluster.close();
   return { log, violations: [...violations], sampleCount: checker.sampleCount };
 }
 
@@ -75,18 +81,23 @@ async function playStep(
   { name, nodeid, slowAction, restartedExporter }: PlannedStep,
 ): Promise<void> {
   if (slowAction) cluster.slowDownOnce(slowAction, JUDGED_STATE_MS / 1000);
-  await steps[name].run(cluster, nodeid);
+  const step: Step = steps[name];
+  await step.run(cluster, nodeid);
   await sleep(EXPORTER_RESTART_DELAY_MS);
   if (restartedExporter && cluster.poweredNodes.includes(restartedExporter))
     await cluster.restartExporter(restartedExporter);
-  await cluster.waitFor(
-    'a lasting state',
-    () =>
-      !cluster.isBusy &&
-      !checker.awaitsSimulation &&
-      checker.stateAgeMs > JUDGED_STATE_MS,
-  );
+  const waitForLastingState = () =>
+    cluster.waitFor(
+      'a lasting state',
+      () =>
+        !cluster.isBusy &&
+        !checker.awaitsSimulation &&
+        checker.stateAgeMs > JUDGED_STATE_MS,
+    );
+  await waitForLastingState();
+  // That can change the state again: a lagging replica catches up.
   cluster.removeFaults();
+  await waitForLastingState();
 }
 
 /** Copies the logs of Pacemaker, and returns where they are. */
