@@ -31,7 +31,10 @@ async function compare(...args: readonly string[]): Promise<Result[]> {
 const REFUSALS: Readonly<Record<string, readonly string[]>> = {
   'pinned-unmanaged': ['PacemakerRebootUnsafe/remainsDown', ''],
   'unmanaged-clone': ['PacemakerRebootUnsafe/hangs', 'PacemakerRebootUnsafe/hangs'],
-  'pgsql-outdated': ['PacemakerFailoverNotReady', ''],
+  'pgsql-outdated': [
+    'PacemakerCloneDegraded/notReplicating,PacemakerFailoverNotReady',
+    '',
+  ],
   'clone-needs-both-nodes': [
     'PacemakerFailoverNotReady',
     'PacemakerRebootWouldStopResource',
