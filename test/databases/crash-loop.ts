@@ -19,6 +19,12 @@ export async function playCrashLoop(
   cluster: DatabaseCluster,
   nodes: readonly number[],
 ): Promise<void> {
+  // The exporter would still distrust a serving instance that has crashed in the steps before.
+  await cluster.waitFor('the end of earlier crashes', () =>
+    cluster.servingNodes.every(
+      (id) => nodes.includes(id) || !cluster.keepsCrashing(id),
+    ),
+  );
   const startedAt = Date.now();
   const crashTimes = new Map(
     nodes.map((nodeid, index) => [nodeid, startedAt + 4_000 * index]),
