@@ -475,9 +475,9 @@ spec:
             about: '{{ $labels.resource }} on {{ $labels.node }}'
             problem: PacemakerCloneDegraded
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "unpromoted" }}{{ $labels.resource }} is not promoted on {{ $labels.node }}{{ else if eq $labels.variant "failed" }}{{ $labels.resource }} is marked as failed on {{ $labels.node }}{{ else }}{{ $labels.resource }} is not running on {{ $labels.node }}{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "unpromoted" }}{{ $labels.resource }} is not promoted on {{ $labels.node }}{{ else if eq $labels.variant "failed" }}{{ $labels.resource }} is marked as failed on {{ $labels.node }}{{ else if eq $labels.variant "notReplicating" }}{{ $labels.resource }} is not replicating on {{ $labels.node }}{{ else }}{{ $labels.resource }} is not running on {{ $labels.node }}{{ end }}'
             description: |-
-              The other instances continue, with less redundancy.
+              {{ if eq $labels.variant "notReplicating" }}This replica cannot take over, and synchronous commits can hang if another one stops.{{ else }}The other instances continue, with less redundancy.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state=~'firing', cluster=%q, resource=%q, node=%q}" (or $labels.cluster "") (or $labels.resource "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -487,7 +487,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The other instances continue, with less redundancy.
+            impact: '{{ if eq $labels.variant "notReplicating" }}This replica cannot take over, and synchronous commits can hang if another one stops.{{ else }}The other instances continue, with less redundancy.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state=~'firing', cluster=%q, resource=%q, node=%q}" (or $labels.cluster "") (or $labels.resource "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

@@ -32,7 +32,8 @@ export function buildRebootAnswer(
   const refusal = findRefusal(verdict, acceptsUnknown);
   if (refusal === undefined) {
     const reason = describeApproval(nodeName, services, unknown === undefined);
-    return { yes: true, reason, services, assumptions, ...common };
+    const { notRejoining } = verdict;
+    return { yes: true, reason, services, assumptions, notRejoining, ...common };
   }
   const { reason, code, permanent, nextStep, procedure } = refusal;
   const progress = unknown?.progress;

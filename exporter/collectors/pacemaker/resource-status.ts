@@ -357,7 +357,9 @@ function findDetail(
   const result = state.failures.find(
     ({ resource, node }) => resource === name && node === nodes[0],
   )?.hardError;
-  return [result && `probe: ${result}`, detail].filter(Boolean).join('. ');
+  // The block for a bug report finds an exit reason by the `TASK: RESULT` before it.
+  if (detail) return `probe: ${result ?? 'failed'}. ${detail}`;
+  return result ? `probe: ${result}` : '';
 }
 
 /** Lists the nodes of a ban with `--lifetime`. It is a rule, so the simulation names none. */
