@@ -201,7 +201,7 @@ spec:
         # A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it
         # reports otherwise, or has been missing for 47s and two scrapes. A Prometheus that has just started first scrapes
         # all nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.
-        # If a node is still missing then, it overlaps with the alert about that node for 35s.
+        # If a node is still missing then, it overlaps with the alert about that node for 35s. It also lasts until the services are back.
         - alert: CorosyncQuorumLost
           expr: |-
             group by (cluster) (
@@ -229,6 +229,12 @@ spec:
             )
             or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"})
               and on (cluster) (ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} offset 35s)
+            or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"})
+              and on (cluster) (
+                corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}
+                unless on (cluster, check) corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"} offset 4m
+                unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")
+              )
           labels:
             severity: critical
             component: corosync
@@ -315,7 +321,7 @@ spec:
 
         # Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.
         # If the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.
-        # It overlaps with its successor for 35s.
+        # It overlaps with its successor for 35s, and lasts until the services are back.
         - alert: CorosyncSilent
           expr: |-
             group by (cluster) (
@@ -338,6 +344,12 @@ spec:
             )
             or group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
               and on (cluster) (ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} offset 35s)
+            or group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
+              and on (cluster) (
+                corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}
+                unless on (cluster, check) corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"} offset 4m
+                unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")
+              )
           for: 45s
           labels:
             severity: critical

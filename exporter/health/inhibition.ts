@@ -18,10 +18,10 @@ export function createIsInhibitedPredicate(
     ({ id, equal }: { readonly id: string; readonly equal: string }) =>
       new Set(failingById.get(id)?.flatMap(({ labels }) => labels[equal] ?? [])),
   );
-  return ({ check: { inhibitedBy }, labels }) =>
+  return ({ check: { id, inhibitedBy }, labels }) =>
     inhibitedBy?.some((source) =>
       typeof source === 'string'
-        ? failingById.has(source)
+        ? failingById.get(source)?.some((each) => !each.doesNotInhibit?.includes(id))
         : collectLabelValues(source).has(labels[source.equal] as string),
     ) ?? false;
 }

@@ -45,6 +45,8 @@ def redact_configuration(configuration: bytes) -> bytes:
         if element.tag != 'nvpair':
             return element.tag in ALLOWED_ELEMENTS
         name, value = element.get('name', ''), element.get('value')
+        if element.attrib.keys() == {'id-ref'}:
+            return True
         if element in numeric_pairs or (name, value) in level_targets or ALLOWED_NAMES.fullmatch(name):
             return True
         if name == 'terminate':

@@ -1,15 +1,20 @@
 """Publishes in saved-cib.xml whether the CIB on disk asks for a service to run, while Pacemaker gives no status."""
 import os
+from math import inf
+from time import monotonic
 from typing import Dict, Optional, Tuple
-from xml.etree.ElementTree import Element, ParseError, fromstring
+from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
 from .attribute_sets import merge_attribute_sets
 from .cib import is_false, is_true
 from .failure_log import log_failure, log_recovery
 from .limits import MAX_PREDICTION_CIB_MIB, MIB
-from .system import publish_file
+from .system import EXPECTED_ERRORS, publish_file, run_tool
+from .transition import parse_transition
 
 SAVED_CIB_PATH = '/var/lib/pacemaker/cib/cib.xml'
+# A rule can allow a resource at certain times only, so the scheduler's answer expires.
+RECHECK_SECONDS = 300
 
 
 class SavedCib:
@@ -34,6 +39,31 @@ class SavedCib:
             return False
         defaults = self.read_attributes('configuration/rsc_defaults/meta_attributes', self.root)
         return any(self.is_wanted(each, defaults) for each in self.root.iterfind('configuration/resources/*'))
+
+    def is_kept_stopped(self) -> bool:
+        """Returns whether the scheduler would start no service, even if all nodes were online and could be fenced."""
+        nodes = [each for each in self.root.iterfind('configuration/nodes/node') if each.get('type') != 'remote']
+        # Tickets and transient attributes are not on disk.
+        if not nodes or self.root.find('.//rsc_ticket') is not None or any(
+            not each.get('attribute', '').startswith('#') for each in self.root.iter('expression')
+        ):
+            return False
+        root = fromstring(tostring(self.root))
+        if root.find('status') is None:
+            SubElement(root, 'status')
+        for options in root.iterfind('configuration/crm_config'):
+            sets = options.findall('*[@id="cib-bootstrap-options"]') or [
+                SubElement(options, 'cluster_property_set', id='cib-bootstrap-options')
+            ]
+            sets[0].insert(0, Element('nvpair', id='assumed-fencing', name='stonith-enabled', value='false'))
+        command = ['crm_simulate', '--xml-pipe', '--quorum=true', '--run', '--save-graph=/dev/stdout']
+        try:
+            output = run_tool(*command, *(f'--node-up={each.get("uname")}' for each in nodes), stdin=tostring(root))
+            started = {each.subject for each in parse_transition(output.decode(), lambda name: name)}
+        except EXPECTED_ERRORS:
+            return False
+        devices = {each.get('id') for each in root.iterfind('.//primitive[@class="stonith"]')}
+        return {name.partition(':')[0] for name in started} <= devices
 
     def is_wanted(self, resource: Element, inherited: Dict[str, str]) -> bool:
         """Returns whether an element is, or contains, a service that is enabled and managed."""
@@ -61,27 +91,30 @@ class SavedCib:
         return self.referable.get(element.get('id-ref', ''), element)
 
 
-def classify_saved_cib() -> str:
-    """Reads the CIB on disk, and returns the attribute `services` of saved-cib.xml."""
+def classify_saved_cib() -> Tuple[str, float]:
+    """Reads the CIB on disk. Returns the attribute `services` of saved-cib.xml, and for how many seconds it holds."""
     try:
         if os.path.getsize(SAVED_CIB_PATH) > MAX_PREDICTION_CIB_MIB * MIB:
             raise OSError(f'it is larger than {MAX_PREDICTION_CIB_MIB} MiB')
         with open(SAVED_CIB_PATH, 'rb') as file:
-            is_wanted = SavedCib(fromstring(file.read())).wants_services()
+            cib = SavedCib(fromstring(file.read()))
+        is_wanted = cib.wants_services()
+        is_kept_stopped = is_wanted and cib.is_kept_stopped()
     # An unknown encoding raises LookupError or ValueError. The parser's messages can quote the file.
     except (OSError, ParseError, LookupError, ValueError, RecursionError) as error:
         log_failure('read the CIB on disk', error if isinstance(error, OSError) else 'it is malformed')
-        return 'unreadable'
+        return 'unreadable', inf
     log_recovery('read the CIB on disk')
-    return 'wanted' if is_wanted else 'none'
+    has_schedule = is_wanted and cib.root.find('.//date_expression') is not None
+    return 'wanted' if is_wanted and not is_kept_stopped else 'none', RECHECK_SECONDS if has_schedule else inf
 
 
 class SavedCibPublisher:
-    """Keeps saved-cib.xml in line with the CIB on disk, and reads each version of that CIB at most once."""
+    """Keeps saved-cib.xml in line with the CIB on disk, and reads that again only if it has changed or has a schedule."""
 
     def __init__(self) -> None:
         self.file_version: Optional[Tuple[int, ...]] = None
-        self.services = ''
+        self.services, self.expires_at = '', inf
         self.published: Optional[str] = None
 
     def update(self, has_status: bool) -> None:
@@ -102,6 +135,7 @@ class SavedCibPublisher:
             self.file_version = None
             return ''
         version = (stat.st_ino, stat.st_size, stat.st_ctime_ns)
-        if version != self.file_version:
-            self.file_version, self.services = version, classify_saved_cib()
+        if version != self.file_version or monotonic() > self.expires_at:
+            self.services, seconds = classify_saved_cib()
+            self.file_version, self.expires_at = version, monotonic() + seconds
         return self.services

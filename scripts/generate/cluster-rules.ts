@@ -121,6 +121,21 @@ function overlapWithSuccessors(alert: string, successors: string): string {
 }
 
 /**
+ * Keeps an outage's alert firing while the services have not come back, for up to four minutes after
+ * each check that says so has appeared. The alert of that check has then taken over.
+ */
+function prolongUntilServicesReturn(alert: string): string {
+  const checks =
+    'corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}';
+  return `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})
+  and on (cluster) (
+    ${checks}
+    unless on (cluster, check) ${checks} offset 4m
+    unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")
+  )`;
+}
+
+/**
  * The time within which the losses of all nodes count as one interruption. It spans a failed scrape
  * at an interval of a minute. A longer time would combine more losses that are unrelated.
  */
@@ -179,7 +194,7 @@ export const quorumRules: readonly Rule[] = [
     ),
   },
   {
-    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.\nIf a node is still missing then, it overlaps with the alert about that node for 35s.`,
+    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.\nIf a node is still missing then, it overlaps with the alert about that node for 35s. It also lasts until the services are back.`,
     alert: 'CorosyncQuorumLost',
     expr: [
       `group by (cluster) ${nest(
@@ -192,6 +207,7 @@ export const quorumRules: readonly Rule[] = [
         'CorosyncQuorumLost',
         `CorosyncNodeMissing|${NO_QUORUM.id}`,
       ),
+      prolongUntilServicesReturn('CorosyncQuorumLost'),
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ or $labels.cluster "" }}' },
     annotations: annotateFromCheck(
@@ -291,9 +307,9 @@ const QUORATE_VIEWS = dedent(`
 export const reachabilityRules: readonly Rule[] = [
   {
     comment:
-      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.\nIf the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.\nIt overlaps with its successor for 35s.',
+      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.\nIf the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.\nIt overlaps with its successor for 35s, and lasts until the services are back.',
     alert: 'CorosyncSilent',
-    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nor ${nest(STARTING_CLUSTERS)}\n${overlapWithSuccessors('CorosyncSilent', 'CorosyncQuorumLost|CorosyncNodeMissing')}`,
+    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nor ${nest(STARTING_CLUSTERS)}\n${overlapWithSuccessors('CorosyncSilent', 'CorosyncQuorumLost|CorosyncNodeMissing')}\n${prolongUntilServicesReturn('CorosyncSilent')}`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(

@@ -35,7 +35,7 @@ const ALLOWED_BY_PREFIX = {
   cpg_iteration_: 'initialize next finalize',
   cmap_: `${COMMON} initialize_map get iter_init iter_next iter_finalize track_add`,
   qb_: 'ipcc_connect ipcc_fc_enable_max_set ipcc_sendv_recv ipcc_disconnect to_cs_error',
-  '': '_exit close connect crypt_r eventfd getpeername mallopt memcpy poll sendto shutdown socket',
+  '': '_exit close connect crypt_r eventfd flock getpeername mallopt memcpy poll sendto shutdown socket',
 };
 
 test('the bindings load no function that modifies the cluster', async () => {

@@ -1,26 +1,6 @@
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseSavedServices } from '../../exporter/collectors/pacemaker/parse/settings.ts';
-import { tempDir } from '../support/temp-dir.ts';
-
-function publish(...steps: { cib?: string; hasStatus?: boolean }[]) {
-  const { status, stdout, stderr } = spawnSync(
-    'python3',
-    [resolve('test/helpers/run_saved_cib_steps.py')],
-    {
-      cwd: mkdtempSync(join(tempDir, 'private-')),
-      input: JSON.stringify(steps),
-      encoding: 'utf8',
-    },
-  );
-  expect(status, stderr).toBe(0);
-  expect(stdout + stderr).not.toContain('hunter2');
-  const { outputs, reads } = JSON.parse(stdout);
-  return { results: outputs.map(parseSavedServices), reads };
-}
+import { publish } from './saved-cib.ts';
 
 const set = (tag: string, pair: string, rule = '') =>
   `<${tag} id="${tag}">${rule}<nvpair name="${pair.replace('=', '" value="')}"/></${tag}>`;

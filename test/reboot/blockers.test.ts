@@ -174,7 +174,10 @@ describe('two nodes with no-quorum-policy=ignore', () => {
       })),
     });
 
-  test('may reboot', () => {
+  test('may reboot, and the approval announces the page', () => {
+    expect(decideReboot(buildPair([])).assumptions).toContainEqual(
+      expect.stringContaining('CorosyncQuorumLost'),
+    );
     expect(listBlockers(buildPair([]), 'node1')).toEqual([]);
     expect(listBlockers(buildPair([], 'stop'), 'node1')).toEqual([
       'CorosyncOneVoteFromQuorumLoss',

@@ -33,7 +33,7 @@ export function createFakeCeph(
         : sh`${command}) printf %s ${stdout}; printf %s ${stderr} >&2; exit ${`${status}`};;`,
   );
   const script = [
-    '#!/bin/sh',
+    '#!/bin/bash',
     '[ "$1 $3" = "--connect-timeout --rados-mon-op-timeout" ] || exit 22',
     'shift 4',
     sh`echo "$*" >>${log}`,

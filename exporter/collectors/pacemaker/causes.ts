@@ -54,6 +54,7 @@ export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
   'hostMaintenance',
   'noDeviceForNode',
   'noOtherNode',
+  'onlyNode',
   'quorumAfterFailure',
   'removedNode',
   'retrying',
@@ -116,13 +117,14 @@ export interface ResourceObstacle {
 
 const PINNING_KINDS = new Set<ResourceObstacleKind>([
   'constraint',
+  'onlyNode',
   'optIn',
   'schedule',
 ]);
 
 /**
  * Whether a resource cannot fail over because the operator's own constraints allow it on no
- * other node.
+ * other node, or the cluster has none.
  */
 export const isPinningConstraint = ({ kind }: ResourceObstacle): boolean =>
   PINNING_KINDS.has(kind);
@@ -317,6 +319,8 @@ export function describeSingleObstacle(
       return readOnly(`${formatListWithIsOrAre(nodes)} unhealthy`, SHOW_ATTRIBUTES);
     case 'noOtherNode':
       return readOnly('no other node is online', SHOW_STATUS);
+    case 'onlyNode':
+      return readOnly('the cluster has only one node', SHOW_STATUS);
     case 'quorum':
       return readOnly('Pacemaker has no quorum', SHOW_STATUS);
     case 'quorumAfterFailure':

@@ -120,6 +120,7 @@ function findFailoverCause(
   { node: failedNode, causes, quorate }: NodeFailureSimulationResult,
   fencingObstacle: ResourceObstacle | undefined,
 ): ResourceObstacle | undefined {
+  if (state.nodes.length === 1) return { kind: 'onlyNode' };
   const lacksQuorum = !quorate && state.noQuorumPolicy !== 'ignore';
   const cause = causes.get(resource.id);
   // A clone has a cause if it depends on a resource that runs only on the failed node.

@@ -18,6 +18,7 @@ import {
   type StatusFileWithLiveness,
 } from './helper-client.ts';
 import { assignFailuresToOutages } from './outage-failures.ts';
+import { OverlapConfirmer } from './overlap-confirmer.ts';
 import { Cib } from './parse/cib.ts';
 import { parsePacemakerStatus } from './parse/crm-mon.ts';
 import { removeExitReasonsFromXml } from './parse/exit-reasons.ts';
@@ -38,8 +39,6 @@ import { TerminationTracker } from './termination-tracker.ts';
  * seconds, or later if a simulation takes long.
  */
 const MAX_STATUS_AGE_MS = 45_000;
-/** How long a restart of the helper can take. After a crash, systemd waits five seconds. */
-const MAX_HELPER_RESTART_MS = 15_000;
 
 const EXCEEDED_LIMIT: ExceededInputLimit = {
   input: 'Pacemaker status',
@@ -70,8 +69,8 @@ export class PacemakerStatusReader
   );
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
-  /** When the status was first found missing, on the monotonic clock. Undefined while it exists. */
-  #statusMissingSince: number | undefined = Number.NEGATIVE_INFINITY;
+  #hasSeenHelper = false;
+  readonly #overlaps: OverlapConfirmer;
   readonly #controllers = new ControllerTracker();
   readonly #terminations = new TerminationTracker();
   readonly #changes = new StatusChangeDetector();
@@ -93,6 +92,7 @@ export class PacemakerStatusReader
     this.#attributePattern = attributePattern;
     this.#requestRefresh = requestRefresh;
     this.#readSettings = readSettings;
+    this.#overlaps = new OverlapConfirmer(requestRefresh);
     this.#filterXml = showsExitReasons ? (xml) => xml : removeExitReasonsFromXml;
   }
 
@@ -120,7 +120,12 @@ export class PacemakerStatusReader
       : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
     const state = reading.status;
     const changes = this.#changes.update(state, Date.now());
-    const history = state && { ...this.#summarizeForHistory(state), changes };
+    const summary = state && this.#summarizeForHistory(state);
+    const history = state && {
+      ...summary,
+      events: this.#overlaps.filter(summary?.events, state),
+      changes,
+    };
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
     // is unknown whether the controller that produced the status still runs.
     if (corosync.syncing || (status?.controllerPid && !corosync.groups))
@@ -153,20 +158,15 @@ export class PacemakerStatusReader
   }
 
   /**
-   * Reads the status file. Each restart of the helper deletes it, and a stopped Pacemaker would
-   * then count as not installed. So in that case, the file reads as empty for a while.
+   * Reads the status file. It is deleted when the helper stops, and a stopped Pacemaker would then
+   * count as not installed. So once the file has existed, it reads as empty in that case.
    */
   #readStatus({ groups }: CorosyncState): StatusFileWithLiveness | undefined {
     const status = this.#readFile('status');
-    if (status) {
-      this.#statusMissingSince = undefined;
-      return status;
-    }
-    const now = performance.now();
-    this.#statusMissingSince ??= now;
-    const mayBeRestarting = now - this.#statusMissingSince < MAX_HELPER_RESTART_MS;
+    this.#hasSeenHelper ||= status !== undefined;
     const runsLocally = Boolean(findControllerGroup(groups)?.pid);
-    return mayBeRestarting && !runsLocally ? { text: '', ageMs: Infinity } : undefined;
+    if (status || runsLocally || !this.#hasSeenHelper) return status;
+    return { text: '', ageMs: Infinity };
   }
 
   #readState(

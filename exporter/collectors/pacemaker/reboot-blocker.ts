@@ -39,11 +39,14 @@ function judgeFencingWithoutQuorum(
 ): RebootVerdict {
   const state = getStatusIfAvailable(cluster.pacemaker);
   if (!state || id === undefined || cluster.members?.length === 1) return SAFE;
-  if (
-    state.noQuorumPolicy === 'ignore' ||
-    keepsQuorumWithoutNode(cluster, id) !== false
-  )
-    return SAFE;
+  if (keepsQuorumWithoutNode(cluster, id) !== false) return SAFE;
+  if (state.noQuorumPolicy === 'ignore')
+    return {
+      kind: 'safe',
+      assumptions: [
+        'the page CorosyncQuorumLost is expected, because the services go on without quorum (no-quorum-policy=ignore)',
+      ],
+    };
   const node = state.nodes.find((each) => each.id === id)?.name ?? name;
   const [risk] = listResourcesOnNode(state, node).flatMap(
     (resource) => findUncertainFencing(resource, node, state) ?? [],

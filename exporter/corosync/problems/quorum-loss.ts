@@ -30,6 +30,8 @@ type Inputs = FinderInputs<
   | 'offlineNode'
 >;
 
+const SERVICE_OUTAGE_CHECKS = ['PacemakerResourceDown', 'PacemakerResourceStarting'];
+
 /** After a start of Corosync, knet can need about one token timeout to connect. */
 const START_DELAY_PER_TOKEN_TIMEOUT = 1.5;
 
@@ -119,6 +121,11 @@ export function* findQuorumLoss(
       cause: sentences.filter(Boolean).join('. '),
       command,
       forSeconds,
+      // The remaining one of two nodes then runs the services. In a larger cluster, a majority may.
+      doesNotInhibit:
+        state.manager.ignoresQuorum && state.configuration?.nodes.length === 2
+          ? SERVICE_OUTAGE_CHECKS
+          : undefined,
       cleanStopEndedAt: findEndOfCleanStop(state),
     },
   );

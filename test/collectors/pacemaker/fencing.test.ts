@@ -31,10 +31,10 @@ const nvpairs = (values: Readonly<Record<string, string>>) =>
 /** Parses a cluster whose only device is called `fence`, and returns how node1 can be fenced. */
 function parseFencing(
   parameters: Readonly<Record<string, string>>,
-  { topology = '', options = {}, agent = 'fence_azure_arm' } = {},
+  { topology = '', options = {}, agent = 'fence_azure_arm', moreSets = '' } = {},
 ) {
   const nodes = [1, 2, 3].map((id) => `<node id="${id}" uname="node${id}"/>`).join('');
-  const device = `<primitive id="fence"><instance_attributes>${nvpairs(parameters)}</instance_attributes></primitive>`;
+  const device = `<primitive id="fence"><instance_attributes>${nvpairs(parameters)}</instance_attributes>${moreSets}</primitive>`;
   const state = parsePacemakerStatus(
     status.replace(/stonith:\w+/, `stonith:${agent}`),
     `<configuration><crm_config><set>${nvpairs(options)}</set></crm_config><nodes>${nodes}</nodes>
@@ -55,6 +55,22 @@ const level = (target: string, devices = 'fence') =>
 const devicesWith = (topology: string) => parseFencing({}, { topology }).devices;
 
 describe('the targets of a fence device', () => {
+  test.each([
+    ['<instance_attributes id-ref="other"/>', true],
+    ['<instance_attributes><nvpair id-ref="other"/></instance_attributes>', true],
+    [
+      `<instance_attributes><rule/>${nvpairs({ pcmk_host_list: 'node1' })}</instance_attributes>`,
+      true,
+    ],
+    [
+      `<instance_attributes><rule/>${nvpairs({ delay: '5' })}</instance_attributes>`,
+      false,
+    ],
+  ])('with %s are unknown: %s', (moreSets, isUnknown) => {
+    const { uncertainty } = parseFencing({ pcmk_host_list: 'node1' }, { moreSets });
+    expect(uncertainty !== undefined).toBe(isUnknown);
+  });
+
   test.each([
     [
       'include a node in pcmk_host_list, in any case',

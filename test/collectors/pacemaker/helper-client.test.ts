@@ -85,7 +85,7 @@ test('each new status triggers exactly one change notification', async () => {
   }
 });
 
-test('a stopped Pacemaker stays down, and refuses reboots, during each restart of the helper', async ({
+test('a stopped Pacemaker stays down, and refuses reboots, while its helper is stopped too', async ({
   onTestFinished,
 }) => {
   vi.useFakeTimers({ toFake: ['performance'] });
@@ -110,8 +110,7 @@ test('a stopped Pacemaker stays down, and refuses reboots, during each restart o
     expect(await assessAfter(secondsUntilRead)).toEqual(down);
     expect(await assessAfter(10)).toEqual(down);
   }
-  // Pacemaker has been removed from the cluster.
-  expect(await assessAfter(10)).toEqual({ checks: [], mayReboot: true });
+  expect(await assessAfter(3_600)).toEqual(down);
 });
 
 test.each([

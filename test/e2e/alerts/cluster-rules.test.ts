@@ -97,6 +97,8 @@ const reportsNode1: Node = (_, id) => ({
 const showsLockOfNode1 = healthyWith(
   'corosync_exporter_reboot_lock_expiry_timestamp_seconds{node_id="1",node="node1"}',
 );
+const pending = (check: string): Node =>
+  healthyWith(`corosync_health_check{check="${check}",state="pending"}`);
 const renamed: Node = () => ({
   up: 1,
   corosync_up: 1,
@@ -185,6 +187,11 @@ const CASES: readonly Case[] = [
   { name: 'a split brain heals', nodes: [forced, majority, majority].map((node) => until(150, node, healthy)), alerts: { CorosyncSplitBrain: [105, 150] } },
   { name: 'one scrape of a flapping cluster fails', nodes: [flapping, flapping, flapping].map((node) => until(180, node, until(195, poweredOff, node))), alerts: { CorosyncQuorumInterrupted: [45], CorosyncQuorumFlapping: [135] } },
   { name: 'the only node that is back from an outage pauses', nodes: [poweredOff, until(90, poweredOff, until(120, missesNode1, until(150, poweredOff, missesNode1))), poweredOff], alerts: { CorosyncSilent: [60, 150], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
+  { name: 'Pacemaker does not start after a power failure', nodes: ALL.map(() => until(120, poweredOff, pending('PacemakerNotRunning'))), alerts: { CorosyncSilent: [60, 360] } },
+  { name: 'the services start a minute after a power failure', nodes: ALL.map(() => until(120, poweredOff, until(180, pending('PacemakerDown'), healthy))), alerts: { CorosyncSilent: [60, 180] } },
+  { name: 'Pacemaker starts on only two nodes after a power failure', nodes: [pending('PacemakerDown'), healthyWith('pacemaker_up'), healthyWith('pacemaker_up')].map((node) => until(120, poweredOff, node)), alerts: { CorosyncSilent: [60, 120] } },
+  { name: 'a service stays down after a loss of quorum', nodes: ALL.map(() => until(120, inquorate, pending('PacemakerResourceDown'))), alerts: { [LOST]: [30, 360] } },
+  { name: 'the last node of a healing split is scraped before it rejoins', nodes: [until(135, inquorate, healthy), ...[2, 3].map(() => until(120, inquorate, until(135, majority, healthy)))], alerts: { [LOST]: [30, 135] } },
   { name: 'a node is renamed during a restart', nodes: [renamed, healthy, healthy], restarts: true, alerts: {} },
   { name: 'two nodes claim one ID', nodes: [healthy, renamed, healthy], alerts: { CorosyncClusterLabelAmbiguous: [375] } },
   { name: 'Prometheus renames the label node', nodes: [healthyWith('corosync_node_info{exported_node="node1",node="a"}'), healthy, healthy], alerts: { CorosyncTargetLabelConflict: [315] } },

@@ -47,3 +47,17 @@ function rankAttributeSet({ attributes: { id, score } }: XmlElement): number {
   if (id === 'cib-bootstrap-options') return SCORE_INFINITY + 1;
   return Math.max(-SCORE_INFINITY, Math.min(parseScore(score) || 0, SCORE_INFINITY));
 }
+
+/** Whether the values with a prefix can differ from Pacemaker's, because of a rule or an `id-ref`. */
+export const areValuesUncertain = (
+  sets: readonly XmlElement[],
+  prefix: string,
+): boolean =>
+  sets.some((set) => {
+    const pairs = listChildren(set, 'nvpair');
+    return (
+      [set, ...pairs].some(({ attributes }) => attributes['id-ref']) ||
+      (findChild(set, 'rule') !== undefined &&
+        pairs.some(({ attributes }) => attributes.name?.startsWith(prefix)))
+    );
+  });

@@ -1,5 +1,6 @@
 import {
   type AttributeSetTag,
+  areValuesUncertain,
   mergeAttributeSets,
   type NameValuePairs,
   NO_PAIRS,
@@ -52,6 +53,8 @@ export class Cib {
   readonly terminatingNodeIds: readonly number[];
   /** The member IDs of each group, in start order. */
   readonly groups: string[][] = [];
+  /** The resources whose `pcmk_host_list` and related parameters depend on a rule or an `id-ref`. */
+  readonly idsWithUncertainHosts = new Set<string>();
   /** Primitives, groups, clones, bundles and templates by ID. */
   readonly #resources = new Map<string, ResourceDefinition>();
   /**
@@ -145,11 +148,14 @@ export class Cib {
       if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
       const template = element.attributes.template ?? undefined;
       // The sets of a template compete with the resource's own, as if they were listed before them.
+      const listSets = (tag: AttributeSetTag): readonly XmlElement[] => [
+        ...listChildren(templates.get(template ?? ''), tag),
+        ...listChildren(element, tag),
+      ];
       const readSets = (tag: AttributeSetTag): NameValuePairs =>
-        mergeAttributeSets([
-          ...listChildren(templates.get(template ?? ''), tag),
-          ...listChildren(element, tag),
-        ]);
+        mergeAttributeSets(listSets(tag));
+      if (areValuesUncertain(listSets('instance_attributes'), 'pcmk_host_'))
+        this.idsWithUncertainHosts.add(id);
       this.#resources.set(id, {
         parent,
         template,

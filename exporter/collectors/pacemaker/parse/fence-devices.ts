@@ -33,6 +33,7 @@ export function readFenceTargets(
   cib: Cib,
 ): PacemakerResource['targets'] {
   if (!isFenceDevice({ agent }) || !cib.hasResource(id)) return undefined;
+  if (cib.idsWithUncertainHosts.has(id)) return 'unknown';
   const parameters = cib.getParameters(id);
   const hostList = parameters.get('pcmk_host_list');
   const hostMap = parameters.get('pcmk_host_map');
