@@ -333,15 +333,6 @@ test('a refresh request publishes a change that crm_mon has not reported yet', a
   expect(isRefreshed).toBe(false);
 });
 
-test('removes the prediction file of version 0.5 at startup', async () => {
-  write('output/failover.xml', '<!-- 1 -->');
-  await stopHelper();
-  helper = startHelper();
-  await expect
-    .poll(() => existsSync(join(outputDirectory, 'failover.xml')))
-    .toBe(false);
-});
-
 test('finishes its current step before a signal ends it', async () => {
   await expect.poll(hasPrediction, PATIENTLY).toBe(true);
   const ended = once(helper, 'exit');

@@ -39,6 +39,16 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^lock\/(held|released) by a peer$/,
     path: /^(metrics\.corosync_exporter_reboot_lock_expiry|api\.status\.(rebootLock|checks\[0\]$))/,
   },
+  {
+    reason: 'A DRBD primary that the majority has left is not known to be up to date',
+    scenario: /^drbd\/9-primary-without-quorum$/,
+    path: /^(metrics\.(drbd_copy_up_to_date|corosync_exporter_(problem|alert)\{.*"warning"|corosync_health_check.*"DrbdCopyOld".*node="node1")|api\.status\.checks\[[1-3]\])/,
+  },
+  {
+    reason: 'A crash is called probable',
+    scenario: /^upgrade\//,
+    path: /^api\.history\.incidents\[1\]\.title$/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */
