@@ -18,7 +18,7 @@ interface Report {
   readonly startedAt: number;
   /** The failing checks that are about the state of the database. */
   readonly checks: readonly Labels[];
-  /** A critical check about the cluster fails, which explains an outage. */
+  /** A critical check about the cluster or the address fails, which explains an outage. */
   readonly reportsCause: boolean;
   /**
    * The helper has yet to simulate this status, which it does at a limited rate. Until then, the
@@ -133,7 +133,20 @@ export class PropertyChecker {
           ({ check = '', severity }) =>
             severity === 'critical' && CAUSE_CHECKS.includes(check),
         );
-        return { nodeid, startedAt, checks, reportsCause, isSimulating };
+        // On a busy machine, the start of the address can wait for a slow stop of the database.
+        const lacksAddress =
+          this.#cluster.layout.database === 'address' &&
+          all.some(
+            ({ check = '', resource }) =>
+              resource === 'vip' && OUTAGE_CHECKS.includes(check),
+          );
+        return {
+          nodeid,
+          startedAt,
+          checks,
+          reportsCause: reportsCause || lacksAddress,
+          isSimulating,
+        };
       }),
     );
     return reports.flat();
