@@ -195,6 +195,12 @@ describe('the state directory of the server', () => {
     });
   });
 
+  test('is not taken from a running exporter that has no lock', async () => {
+    expect(await selectWithoutVariable(await serve({}))).toEqual({
+      reason: 'another exporter is using it',
+    });
+  });
+
   test('goes to only one of two exporters that start together', async () => {
     const directory = createDirectory();
     const results = await Promise.all(

@@ -54,7 +54,9 @@ async function isUsedByAnotherExporter(directory: string): Promise<boolean> {
     () => false,
   );
   // If the disk hangs, the exporter keeps the directory, in order to save its history later.
-  return (await waitUntil(performance.now() + DISK_TIMEOUT_MS, isLocked)) === true;
+  const result = await waitUntil(performance.now() + DISK_TIMEOUT_MS, isLocked);
+  // During an upgrade, the previous exporter can still be running without a lock.
+  return result === false ? isControlSocketListening(directory) : result === true;
 }
 
 /** Whether a process accepts connections on the control socket in a directory. */
