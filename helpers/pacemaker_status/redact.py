@@ -40,13 +40,18 @@ def redact_configuration(configuration: bytes) -> bytes:
     numeric_pairs = {pair for pair in root.iterfind('.//utilization/nvpair') if pair.get('value', '').isdigit()}
     numeric_pairs |= find_fence_delays(root)
     permanent_attributes = {pair.get('name') for pair in root.iterfind('.//nodes//nvpair')}
+    # The exporter follows no reference, but must know of one that can change the targets of a fence device.
+    host_list_ids = {
+        each.get('id') for each in [*root.iter('nvpair'), *root.iter('instance_attributes')]
+        if any(pair.get('name', 'pcmk_host_').startswith('pcmk_host_') for pair in each.iter('nvpair'))
+    }
 
     def is_allowed(element: Element) -> bool:
+        if element.tag in ('nvpair', 'instance_attributes') and element.attrib.keys() == {'id-ref'}:
+            return element.get('id-ref') in host_list_ids
         if element.tag != 'nvpair':
             return element.tag in ALLOWED_ELEMENTS
         name, value = element.get('name', ''), element.get('value')
-        if element.attrib.keys() == {'id-ref'}:
-            return True
         if element in numeric_pairs or (name, value) in level_targets or ALLOWED_NAMES.fullmatch(name):
             return True
         if name == 'terminate':

@@ -43,10 +43,11 @@ class SavedCib:
     def is_kept_stopped(self) -> bool:
         """Returns whether the scheduler would start no service, even if all nodes were online and could be fenced."""
         nodes = [each for each in self.root.iterfind('configuration/nodes/node') if each.get('type') != 'remote']
-        # Tickets and transient attributes are not on disk.
-        if not nodes or self.root.find('.//rsc_ticket') is not None or any(
-            not each.get('attribute', '').startswith('#') for each in self.root.iter('expression')
-        ):
+        # Tickets and transient attributes are not on disk. Pacemaker itself supplies the other names that start with "#".
+        attributes = [each.get('attribute', '') for each in self.root.iter('expression')]
+        attributes += [each.get('score-attribute', '') for each in self.root.iterfind('.//rule[@score-attribute]')]
+        may_be_transient = any(not name.startswith('#') or name.startswith('#health') for name in attributes)
+        if not nodes or may_be_transient or self.root.find('.//rsc_ticket') is not None:
             return False
         root = fromstring(tostring(self.root))
         if root.find('status') is None:

@@ -94,6 +94,22 @@ const readRedacted = (cib: string): Cib =>
     ),
   );
 
+test.each([
+  [
+    '<instance_attributes id="own"><nvpair id-ref="secret"/></instance_attributes>',
+    false,
+  ],
+  ['<instance_attributes id-ref="login"/>', false],
+  ['<instance_attributes id="own"><nvpair id-ref="list"/></instance_attributes>', true],
+  ['<instance_attributes id-ref="hosts"/>', true],
+])('with %s, the targets of a device are uncertain: %s', (own, isUncertain) => {
+  const template = `<instance_attributes id="login"><nvpair id="secret" name="password" value="x"/></instance_attributes>
+    <instance_attributes id="hosts"><nvpair id="list" name="pcmk_host_list" value="node1"/></instance_attributes>`;
+  expect(
+    readRedacted(formatCib({ template, own })).idsWithUncertainHosts.has('web'),
+  ).toBe(isUncertain);
+});
+
 /** Each conflict is tested with both assignments of "true" and "false". */
 const CONFLICTS: Record<string, (a: string, b: string) => AttributeSet[]> = {
   'no scores': (a, b) => [{ values: [a] }, { values: [b] }],

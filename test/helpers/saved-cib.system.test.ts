@@ -59,6 +59,15 @@ test.each([
     }),
   ],
   [
+    'a ban until a health attribute is set',
+    'wanted',
+    cib(WEB, {
+      constraints: ban(
+        '><rule id="r" score="-INFINITY"><expression id="e" attribute="#health-net" operation="not_defined"/></rule>',
+      ),
+    }),
+  ],
+  [
     'a ticket',
     'wanted',
     cib(WEB, { constraints: '<rsc_ticket id="t" rsc="web" ticket="site"/>' }),
