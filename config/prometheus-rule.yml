@@ -279,14 +279,19 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumlost
 
-        # While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.
-        # After a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.
+        # While quorum flaps, the latest scrape of some node can always fall between two outages. The counters miss none.
+        # The transitions include restarts of Corosync, so they need real losses on one node, or more restarts than planned
+        # work has. After a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.
         - alert: CorosyncQuorumFlapping
           expr: |-
             min by (cluster) (
-              corosync_quorum_losses_total - min_over_time(corosync_quorum_losses_total[5m])
+              corosync_quorum_transitions_total{to="inquorate"} - min_over_time(corosync_quorum_transitions_total{to="inquorate"}[5m])
               and on (cluster, instance) (corosync_up == 1 and up == 1)
             ) >= 3
+            and on (cluster) (
+              max by (cluster) (corosync_quorum_losses_total - min_over_time(corosync_quorum_losses_total[5m])) >= 3
+              or min by (cluster) (corosync_quorum_transitions_total{to="inquorate"} - min_over_time(corosync_quorum_transitions_total{to="inquorate"}[10m]) and on (cluster, instance) corosync_up == 1) > 3
+            )
             or group by (cluster) (ALERTS{alertname="CorosyncQuorumFlapping", alertstate="firing"})
               and on (cluster) (last_over_time(corosync_quorum_quorate[160s]) unless corosync_quorum_quorate)
           labels:

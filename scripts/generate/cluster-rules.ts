@@ -2,6 +2,7 @@ import {
   CorosyncNodeWithoutQuorum,
   CorosyncSyncStuck,
 } from '../../exporter/corosync/checks.ts';
+import { MAX_PLANNED_STOPS } from '../../exporter/corosync/problems/departures.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import {
@@ -38,6 +39,8 @@ import {
 
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
 const QUORUM_LOSSES = 'corosync_quorum_losses_total';
+/** Unlike the losses, this counts each restart of a quorate Corosync, whether clean or not. */
+const QUORUM_ENDS = 'corosync_quorum_transitions_total{to="inquorate"}';
 
 /** How long a node's last report is remembered: two scrapes a minute apart, and some slack. */
 const MEMORY = '160s';
@@ -223,13 +226,17 @@ export const quorumRules: readonly Rule[] = [
   },
   {
     comment:
-      'While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.\nAfter a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.',
+      'While quorum flaps, the latest scrape of some node can always fall between two outages. The counters miss none.\nThe transitions include restarts of Corosync, so they need real losses on one node, or more restarts than planned\nwork has. After a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.',
     alert: 'CorosyncQuorumFlapping',
     expr: `${dedent(`
       min by (cluster) (
-        ${QUORUM_LOSSES} - min_over_time(${QUORUM_LOSSES}[5m])
+        ${QUORUM_ENDS} - min_over_time(${QUORUM_ENDS}[5m])
         and on (cluster, instance) (corosync_up == 1 and up == 1)
-      ) >= 3`)}\n${prolongWhileUnheard('CorosyncQuorumFlapping')}`,
+      ) >= 3
+      and on (cluster) (
+        max by (cluster) (${QUORUM_LOSSES} - min_over_time(${QUORUM_LOSSES}[5m])) >= 3
+        or min by (cluster) (${QUORUM_ENDS} - min_over_time(${QUORUM_ENDS}[10m]) and on (cluster, instance) corosync_up == 1) > ${MAX_PLANNED_STOPS}
+      )`)}\n${prolongWhileUnheard('CorosyncQuorumFlapping')}`,
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(describeClusterAlert('CorosyncQuorumFlapping')),
   },
@@ -299,7 +306,7 @@ const QUORATE_VIEWS = dedent(`
   (
     corosync_membership_member == 0
     or corosync_node_info{local="true"}
-      unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[${MEMORY}]) > 0
+      unless on (cluster, instance) idelta(${QUORUM_ENDS}[${MEMORY}]) > 0
   )
   and on (cluster, instance) ${RECENTLY_QUORATE_NODES}`);
 

@@ -34,6 +34,9 @@ async function startNode(exit: 'clean' | 'crash' | 'hidden') {
   await watch(2);
   return {
     firedAfter,
+    leavePidFile() {
+      exit = 'crash';
+    },
     async restart({ down = 4, alone = 4, up = 30 } = {}) {
       [isRunning, corosync.condition] = [false, 'stopped'];
       await watch(down);
@@ -50,6 +53,20 @@ describe('with a visible PID file', () => {
   test('three clean restarts within 90 s raise no alert', async () => {
     const node = await startNode('clean');
     for (let count = 0; count < 3; count++) await node.restart();
+    expect([...node.firedAfter.keys()]).toEqual([]);
+  });
+
+  test('a loop of clean restarts pages once it exceeds planned work', async () => {
+    const node = await startNode('clean');
+    for (let count = 0; count < 5; count++) await node.restart();
+    expect([...node.firedAfter.keys()]).toContain(NO_QUORUM);
+  });
+
+  test('a restart that is too quick to be seen as clean does not add to a clean one', async () => {
+    const node = await startNode('clean');
+    await node.restart();
+    node.leavePidFile();
+    await node.restart();
     expect([...node.firedAfter.keys()]).toEqual([]);
   });
 

@@ -66,6 +66,7 @@ test('old losses of quorum raise no alert after a gap in the scrapes', async () 
           `up{cluster="${cluster}"} 1`,
           `corosync_up{cluster="${cluster}"} 1`,
           `corosync_quorum_losses_total{cluster="${cluster}"} ${losses}`,
+          `corosync_quorum_transitions_total{cluster="${cluster}",to="inquorate"} ${losses}`,
           `corosync_quorum_quorate{cluster="${cluster}"} 1`,
         ])
           lines.push(`${sample} ${1000 * (resumedAt + second)}`);
@@ -83,7 +84,7 @@ test('old losses of quorum raise no alert after a gap in the scrapes', async () 
   };
   await expect
     .poll(() => listClusters('{cluster=~"calm|flapping"}'), { interval: 1_000 })
-    .toHaveLength(8);
+    .toHaveLength(10);
 
   const firing = [];
   for (const { alert, expr } of readRules('config/alerts.yml'))
