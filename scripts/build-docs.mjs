@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Marked } from 'marked';
 
-const PAGES = ['alerts', 'runbooks'];
+const PAGES = ['alerts', 'metrics', 'runbooks'];
 const { homepage } = JSON.parse(readFileSync('package.json', 'utf8'));
 const isPublished = new URL(homepage).hostname !== 'example.org';
 

@@ -5,9 +5,9 @@ import { PACKAGE_DIRECTORY } from '../util/version.ts';
 import { sendCompressible } from './compression.ts';
 
 /** The pages of the manual that scripts/build-docs.mjs converts. */
-export const SERVED_DOCS = ['alerts', 'runbooks'] as const;
+export const SERVED_DOCS = ['alerts', 'metrics', 'runbooks'] as const;
 
-/** Serves a page of the manual, so that the status page's links work without the internet. */
+/** Serves a page of the manual, so that links to it work without the internet. */
 export function createDocsHandler(page: (typeof SERVED_DOCS)[number]): RequestHandler {
   // All clients share one buffer, because each keeps it for as long as it does not read.
   let body: Promise<Buffer> | undefined;

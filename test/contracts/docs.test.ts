@@ -6,6 +6,7 @@ import { clusterDashboard } from '../../dashboards/cluster.ts';
 import { overviewDashboard } from '../../dashboards/clusters.ts';
 import { servicesDashboard } from '../../dashboards/services.ts';
 import { settings } from '../../exporter/config/config.ts';
+import { SERVED_DOCS } from '../../exporter/http/docs-route.ts';
 import { generatedFiles } from '../../scripts/generate/files.ts';
 import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
@@ -148,9 +149,17 @@ test('the documents of the npm package link only to its own files', () => {
   expect(findDeadLinks(tempDir)).toEqual([]);
 });
 
+test('the exporter serves every page that a dashboard or a rule links to', () => {
+  const pages = metricUsers.flatMap((file) =>
+    Array.from(read(file).matchAll(/https:\S*\/docs\/(\S+?)\.md/g), ([, page]) => page),
+  );
+  expect(pages).toContain('metrics');
+  expect(SERVED_DOCS).toEqual(expect.arrayContaining([...new Set(pages)]));
+});
+
 slowTest('the links of the served pages resolve', () => {
   const repository = `${JSON.parse(read('package.json')).homepage}/blob/main/`;
-  for (const page of ['dist/docs/alerts.html', 'dist/docs/runbooks.html']) {
+  for (const page of SERVED_DOCS.map((name) => `dist/docs/${name}.html`)) {
     const targets = Array.from(read(page).matchAll(/href="(.*?)"/g), ([, href = '']) =>
       href.replace(repository, '../../').replace(/^\w+(?=#|$)/, '$&.html'),
     ).filter((target) => !/^https?:/.test(target));

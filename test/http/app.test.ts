@@ -85,6 +85,7 @@ slowTest(
     expect(links).toContainEqual(['runbooks', 'end-maintenance']);
     const targets = [
       ...links,
+      ['metrics', 'dispatch-error-codes'],
       ...allChecks.map(({ id }) => ['alerts', id.toLowerCase()]),
     ];
     expect(

@@ -55,15 +55,16 @@ async function open(link: string): Promise<unknown> {
   }`);
 }
 
-test('the link of the dashboards opens the entry of each alert', async () => {
-  const [link = '', ...others] = listLinks('dashboards/*.json');
+test('the links of the dashboards open the entry of each alert, and the error codes', async () => {
+  const [link = '', codesLink = '', ...others] = listLinks('dashboards/*.json').sort();
   expect(others).toEqual([]);
+  expect(await open(codesLink)).toBe('Dispatch error codes');
   for (const id of ALERTS)
     expect(await open(link.replace(/\$\{__value.raw\}/, id))).toBe(id);
 });
 
 test('the links in the rules of every release open their entries', async () => {
-  const links = listLinks('config/*.yml test/contracts/released-rules/*/alerts*.yml');
+  const links = listLinks('config/*.yml test/contracts/released/*/alerts.yml');
   expect(links.length).toBeGreaterThan(90);
   for (const link of links.filter((each) => !each.endsWith('{{'))) {
     const id = ALERTS.find((each) => link.endsWith(`#${each.toLowerCase()}`));

@@ -80,6 +80,7 @@ export async function testCommands(cluster: Cluster): Promise<void> {
     machine.sh(`${command}; echo "status $?"`);
   await step('the exporter serves the alert reference and the runbooks', () => {
     assertMatch(one.get('/docs/alerts'), /id="corosyncquorumlost"/);
+    assertMatch(one.get('/docs/metrics'), /id="dispatch-error-codes"/);
     assertMatch(one.get('/docs/runbooks'), /id="end-maintenance"/);
   });
   // Only the running exporter has the event history that this alert needs.
