@@ -12,7 +12,7 @@ const NEVER_CHECKED: readonly string[] = [
   'whether the node will boot again',
   'services that the cluster does not manage',
   'replication and quorum inside applications',
-  'storage outside the cluster, such as a SAN or an external Ceph',
+  'storage that the exporter cannot see, such as a SAN, an external Ceph, or Ceph in an isolated container',
 ];
 
 /** Builds the answer about a node from the combined verdict. */
