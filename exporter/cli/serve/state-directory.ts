@@ -47,16 +47,18 @@ async function explainWhyNotOwned(directory: string): Promise<string | undefined
   return undefined;
 }
 
-/** Locks the directory until this process ends, unless another one has. */
+/** Locks the directory until this process ends, unless another exporter has it. */
 async function isUsedByAnotherExporter(directory: string): Promise<boolean> {
-  const isLocked = promisify(open)(directory, 'r').then(
-    (fd) => lockExclusively(fd) === 'EAGAIN',
-    () => false,
-  );
+  const inspect = async (): Promise<boolean> => {
+    const fd = await promisify(open)(directory, 'r');
+    if (lockExclusively(fd) === 'EAGAIN') return true;
+    // During an upgrade, the previous exporter can still be running without a lock.
+    const stats = await stat(getControlSocketPath(directory));
+    return stats.isSocket() && isControlSocketListening(directory);
+  };
   // If the disk hangs, the exporter keeps the directory, in order to save its history later.
-  const result = await waitUntil(performance.now() + DISK_TIMEOUT_MS, isLocked);
-  // During an upgrade, the previous exporter can still be running without a lock.
-  return result === false ? isControlSocketListening(directory) : result === true;
+  const isUsed = inspect().catch(() => false);
+  return (await waitUntil(performance.now() + DISK_TIMEOUT_MS, isUsed)) === true;
 }
 
 /** Whether a process accepts connections on the control socket in a directory. */
