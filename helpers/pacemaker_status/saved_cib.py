@@ -42,7 +42,7 @@ class SavedCib:
 
     def is_kept_stopped(self) -> bool:
         """Returns whether the scheduler would start no service, even if all nodes were online and could be fenced."""
-        nodes = [each for each in self.root.iterfind('configuration/nodes/node') if each.get('type') != 'remote']
+        nodes = [each for each in self.root.iterfind('configuration/nodes/node[@uname]') if each.get('type') != 'remote']
         # Tickets and transient attributes are not on disk. Pacemaker itself supplies the other names that start with "#".
         attributes = [each.get('attribute', '') for each in self.root.iter('expression')]
         attributes += [each.get('score-attribute', '') for each in self.root.iterfind('.//rule[@score-attribute]')]
