@@ -53,7 +53,7 @@ test('the history of the demo has a crash and an isolation in each cycle, as tha
   const texts = await listEventsAfter(CYCLE_SECONDS + 90);
   for (const text of [
     'Link 0 between node2 and node4 down',
-    'node5 crashed or lost power',
+    'node5 probably crashed or lost power',
     'node1 was isolated',
     'node1 and node5 joined',
     'nginx started on node1',

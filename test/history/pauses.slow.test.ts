@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { isNodeFailure } from '../../exporter/model/event.ts';
+import { explainAbsence } from '../../exporter/model/absence.ts';
+import { getAbsence, isNodeFailure } from '../../exporter/model/event.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';
 import { minutes, SimulatedCluster, seconds } from './simulated-cluster.ts';
 
@@ -24,9 +25,10 @@ async function expectOnEveryNode(cluster: SimulatedCluster, ...expected: string[
   await cluster.poll();
   for (const id of [1, 2, 3]) {
     const { events } = await cluster.readState(id);
-    const texts = events
-      .filter(isNodeFailure)
-      .map((event) => describeEvent(event).filter(Boolean).join(': '));
+    const texts = events.filter(isNodeFailure).map((event) => {
+      const { describe, detail } = explainAbsence(getAbsence(event));
+      return [describe(event.node.name), detail].filter(Boolean).join(': ');
+    });
     expect(texts.reverse(), `on node${id}`).toEqual(expected);
   }
 }

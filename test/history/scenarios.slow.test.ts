@@ -1137,7 +1137,7 @@ test.each([0, 15])(
       '01:00 node2 left',
       '01:00 node1 left unexpectedly',
     ]);
-    expect(await cluster.getAlerts()).toEqual([]);
+    expect(await cluster.getAlerts()).toEqual(['node1 at 01:00']);
 
     await cluster.run('boot 1 2');
     expect(await readDowntimes()).toEqual(downtimes);

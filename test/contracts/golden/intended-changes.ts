@@ -49,6 +49,11 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^upgrade\//,
     path: /^api\.history\.incidents\[1\]\.title$/,
   },
+  {
+    reason: 'An answer also lists a Ceph that is not visible as not checked',
+    scenario: /^lock\//,
+    path: /^responses\[\d+\]\.body\.notChecked\[3\]$/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */
