@@ -31,6 +31,7 @@ const INQUORATE: Series = {
 const FLAPPING: Series = {
   ...QUORATE,
   ...onNode1('corosync_quorum_losses_total', '', (second) => second),
+  ...onNode1('corosync_quorum_transitions_total', 'to="inquorate"', (second) => second),
 };
 const PROBLEM = 'about="web",problem="Later",severity="critical"';
 

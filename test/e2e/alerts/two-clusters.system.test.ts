@@ -84,7 +84,12 @@ test('neither the rebooting holder of the lock nor a target of another exporter 
     [`up{${BERLIN},instance="192.0.2.1:9100"}`]: 0,
     'up{job="node",instance="db:9100"}': 0,
   };
-  expectFiring(ruleFiles, series, {});
+  expectFiring(ruleFiles, series, {}, 10);
+});
+
+test('a holder that stays silent for ten minutes is reported, even if its lock lasts', () => {
+  const series = scrape(CLUSTERS.berlin, BERLIN, { silent: [3] });
+  expectFiring(ruleFiles, series, { CorosyncExporterDown: 1 }, 13);
 });
 
 test('the alerts about dead targets outlast the ranges of their rules', () => {
