@@ -101,14 +101,12 @@ test.concurrent('an isolated node reports its loss of quorum while quorum_dispat
     await context.expect
       .poll(
         async () =>
-          (await readEvents(exporter)).filter(({ kind }) =>
-            ['loss', 'down', 'quorum'].includes(kind),
+          (await readEvents(exporter)).filter(({ text }) =>
+            /node3 (was|left|lost)|crashed|Corosync|Quorum/.test(text),
           ),
-        { interval: 1_000 },
+        { interval: 1_000, timeout: 60_000 },
       )
-      .toMatchObject([
-        { node: { id: 3 }, died: false, why: 'it could not reach the other nodes' },
-      ]);
+      .toMatchObject([{ text: expect.stringContaining('node3 was isolated') }]);
 });
 
 // Concurrent, because it idles for a minute until the exporter lists the groups again.
@@ -132,6 +130,8 @@ test('a Corosync that dies during the probe is stopped, and not frozen', async (
   await waitFor(exporter, has('corosync_up', 0));
   await lab.node(1).start();
   await waitFor(exporter, isUp);
-  const outages = (await readEvents(exporter)).filter(({ kind }) => kind === 'down');
-  expect(outages).toMatchObject([{ problem: 'stopped' }]);
+  const outages = (await readEvents(exporter))
+    .map(({ text }) => text)
+    .filter((text) => text.includes('Corosync'));
+  expect(outages).toEqual(['Cannot connect to Corosync', 'Corosync is responding']);
 });
