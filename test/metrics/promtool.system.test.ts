@@ -14,12 +14,8 @@ function lintMetrics(text: string): readonly string[] {
   return stderr.split('\n').filter(Boolean);
 }
 
-const DEPRECATED_NAME_FINDING = expect.stringMatching(
-  /^pacemaker_resource_fail_count .*"_count" suffix$/,
-);
-
 // promtool skips a metric without samples, and no single cluster has values for all of them.
-test('of all metrics and labels, promtool objects only to the deprecated fail count', async () => {
+test('promtool accepts all metrics and labels', async () => {
   const registry = new MetricRegistry();
   const texts = await Promise.all(
     allMetrics.map((metric) => {
@@ -29,17 +25,13 @@ test('of all metrics and labels, promtool objects only to the deprecated fail co
       return registry.render(metric, [[labels, 1]]);
     }),
   );
-  expect(lintMetrics(`${texts.join('\n')}\n`)).toEqual([DEPRECATED_NAME_FINDING]);
+  expect(lintMetrics(`${texts.join('\n')}\n`)).toEqual([]);
 });
 
-test('promtool accepts the output of the exporter, except for the deprecated fail count', () => {
+test('promtool accepts the output of the exporter', () => {
   const { stdout } = spawnSync(EXPORTER_PATH, ['--demo', '--once'], {
     encoding: 'utf8',
   });
-  expect(lintMetrics(stdout)).toEqual([DEPRECATED_NAME_FINDING]);
-  const listSamples = (name: string) =>
-    stdout.match(new RegExp(`(?<=^${name})\\{.*`, 'gm'));
-  expect(listSamples('pacemaker_resource_failcount')).toEqual(
-    listSamples('pacemaker_resource_fail_count'),
-  );
+  expect(stdout).toContain('pacemaker_resource_failcount{');
+  expect(lintMetrics(stdout)).toEqual([]);
 });
