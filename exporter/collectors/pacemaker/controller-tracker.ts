@@ -1,4 +1,5 @@
 import type { CorosyncState } from '../../corosync/state.ts';
+import { listLastingOverlaps } from './overlap-confirmer.ts';
 import type { PacemakerState } from './state.ts';
 
 /** The process IDs of Pacemaker's running controllers, by node ID. */
@@ -25,13 +26,18 @@ export class ControllerTracker {
     }
   }
 
-  /** Takes a status. A node that is away, or shows outdated results, keeps its earlier controller. */
-  observeStatus({ nodes, resources }: PacemakerState): void {
+  /** Takes a status. A node that is away, or may show outdated results, keeps its earlier controller. */
+  observeStatus(state: PacemakerState): void {
+    const { nodes, resources } = state;
+    const overlapping = listLastingOverlaps(state).flatMap((each) => each.duplicates);
     for (const { id = 0, name, online, pending } of nodes) {
       const pid = this.#running[id];
       if (pid === undefined || pid === this.#reporting.get(id) || !online || pending)
         continue;
-      if (resources.every(({ outdated }) => outdated?.oldNode !== name))
+      if (
+        !overlapping.includes(name) &&
+        resources.every(({ outdated }) => outdated?.oldNode !== name)
+      )
         this.#reporting.set(id, pid);
     }
   }

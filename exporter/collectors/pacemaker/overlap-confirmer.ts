@@ -9,6 +9,7 @@ const REJOIN_MS = 15_000;
 /**
  * Keeps an overlap that Pacemaker will not end by itself out of the history, until a fresh status
  * has shown it too. A real one lasts, whereas the old results of a rejoining node disappear.
+ * Nodes that were only cut off have no such results, so their overlap counts at once.
  */
 export class OverlapConfirmer {
   readonly #requestRefresh: () => Promise<boolean>;
@@ -23,8 +24,13 @@ export class OverlapConfirmer {
   filter(
     events: readonly ResourceManagerEvent[] | undefined,
     state: PacemakerState,
+    uninterruptedNodes: readonly string[],
   ): readonly ResourceManagerEvent[] | undefined {
-    const ids = listLastingOverlaps(state);
+    const ids = listLastingOverlaps(state)
+      .filter(({ duplicates }) =>
+        duplicates?.some((node) => !uninterruptedNodes.includes(node)),
+      )
+      .map(({ id }) => id);
     for (const id of this.#overlaps.keys())
       if (!ids.includes(id)) this.#overlaps.delete(id);
     const added = ids.filter((id) => !this.#overlaps.has(id));
@@ -48,10 +54,10 @@ export class OverlapConfirmer {
   }
 }
 
-const listLastingOverlaps = memoizeByObjectIdentity(({ resources }: PacemakerState) =>
-  resources
-    .filter(
+/** Lists the resources that run on several nodes, and that Pacemaker leaves as they are. */
+export const listLastingOverlaps = memoizeByObjectIdentity(
+  ({ resources }: PacemakerState) =>
+    resources.filter(
       ({ duplicates, managed, blocked }) => duplicates?.length && (!managed || blocked),
-    )
-    .map(({ id }) => id),
+    ),
 );

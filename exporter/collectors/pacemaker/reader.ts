@@ -123,7 +123,11 @@ export class PacemakerStatusReader
     const summary = state && this.#summarizeForHistory(state);
     const history = state && {
       ...summary,
-      events: this.#overlaps.filter(summary?.events, state),
+      events: this.#overlaps.filter(
+        summary?.events,
+        state,
+        this.#controllers.listUninterruptedNodes(state),
+      ),
       changes,
     };
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it

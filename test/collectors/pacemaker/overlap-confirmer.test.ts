@@ -19,17 +19,23 @@ test.each([{ managed: false }, { blocked: true }])(
   async (more) => {
     const refresh = vi.fn(async () => true);
     const confirmer = new OverlapConfirmer(refresh);
-    expect(confirmer.filter(events, buildOverlap(more))).toEqual([]);
+    expect(confirmer.filter(events, buildOverlap(more), ['node1'])).toEqual([]);
     await pass(16);
     expect(refresh).toHaveBeenCalledOnce();
-    expect(confirmer.filter(events, buildOverlap(more))).toEqual(events);
-    confirmer.filter([], buildPacemaker([buildResource('web', ['node2'])]));
-    expect(confirmer.filter(events, buildOverlap(more))).toEqual([]);
+    expect(confirmer.filter(events, buildOverlap(more), ['node1'])).toEqual(events);
+    confirmer.filter([], buildPacemaker([buildResource('web', ['node2'])]), []);
+    expect(confirmer.filter(events, buildOverlap(more), ['node1'])).toEqual([]);
   },
 );
 
 test('an overlap that Pacemaker ends by itself counts at once', () => {
-  expect(new OverlapConfirmer(async () => true).filter(events, buildOverlap())).toEqual(
-    events,
-  );
+  expect(
+    new OverlapConfirmer(async () => true).filter(events, buildOverlap(), []),
+  ).toEqual(events);
+});
+
+test('a blocked overlap of nodes that were only cut off counts at once', () => {
+  const confirmer = new OverlapConfirmer(async () => true);
+  const state = buildOverlap({ blocked: true });
+  expect(confirmer.filter(events, state, ['node1', 'node2'])).toEqual(events);
 });
