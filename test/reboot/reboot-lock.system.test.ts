@@ -1,9 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { runMayRebootOnNode } from '../lab/may-reboot.ts';
 
 const NODE_IDS = [1, 2, 3];
+/** Three concurrent requests cost a denied node eight messages, and its budget is one a second. */
+const ROUND_MS = 8_000;
 
 let lab: Lab;
 let exporters: Exporter[];
@@ -40,6 +43,7 @@ const expectHolder = (name: string | undefined, ids = NODE_IDS) =>
 
 test('exactly one of three concurrent requests is granted, and the denials name the holder', async () => {
   for (let round = 0; round < 10; round++) {
+    const roundEnd = sleep(ROUND_MS);
     const results = await Promise.all(NODE_IDS.map((id) => runMayReboot(id)));
     const granted = NODE_IDS.filter((id) =>
       results[id - 1]?.startsWith(`0 node${id} may reboot.\n`),
@@ -63,6 +67,7 @@ test('exactly one of three concurrent requests is granted, and the denials name 
       await expect
         .poll(() => runMayReboot(id, 'node9'), { interval: 100, timeout: 30_000 })
         .toMatch(/Unknown node/);
+    await roundEnd;
   }
 }, 300_000);
 
