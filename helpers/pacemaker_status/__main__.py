@@ -77,6 +77,7 @@ class MainLoop:
                 self.predictor.reset_rate_limit()
         else:
             self.crm_mon.log_if_silent()
+            self.crm_mon.restart_if_outdated()
         # The directory can be full, and a daemon can exit at any time.
         with suppress(OSError):
             self.sbd_timeouts.update()

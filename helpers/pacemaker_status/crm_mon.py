@@ -1,5 +1,6 @@
 """Runs crm_mon as a daemon and reads its status reports."""
 import os
+import re
 import subprocess
 from contextlib import suppress
 from time import monotonic
@@ -26,10 +27,22 @@ def log_missing_report() -> None:
     log_failure('read the status', 'crm_mon works with --one-shot, but does not report with --daemonize')
 
 
+def query_cib_version() -> List[bytes]:
+    """Returns the counters that increase with each change of the CIB, or nothing if Pacemaker does not answer."""
+    try:
+        root = run_tool('cibadmin', '--query', '--xpath=/cib', '--no-children')
+    except EXPECTED_ERRORS:
+        return []
+    return re.findall(b' (?:admin_epoch|epoch|num_updates)="[0-9]*"', root)
+
+
 class CrmMonStream:
     """A crm_mon process that writes the complete status to a pipe after each change.
 
     crm_mon batches changes, so a report can be up to twenty seconds late. The first report after a start is current.
+
+    crm_mon first reads the CIB, and then subscribes to its changes. It misses a change between these steps until the next
+    one, so it is restarted if the CIB has changed during its start, and not since.
     """
 
     def __init__(self) -> None:
@@ -44,6 +57,9 @@ class CrmMonStream:
         self.omits_history = False
         self.has_reported = False
         self.is_silence_logged = False
+        # The version of the CIB before crm_mon started, and then at its first report.
+        self.cib_version: List[bytes] = []
+        self.may_have_missed_change = False
         # Both are monotonic times.
         self.started_at = 0.0
         self.restart_at = 0.0
@@ -57,6 +73,7 @@ class CrmMonStream:
         command = ['crm_mon', '--daemonize', *self.pid_file_options, '--interval=1', '--inactive', '--fence-history=2']
         if self.can_select_sections:
             command += ['--exclude=all', f'--include={sections}']
+        self.cib_version, self.may_have_missed_change = query_cib_version(), False
         self.pipe, write_end = os.pipe()
         self.process = subprocess.Popen(
             [*command, '--output-as=xml', f'--output-to=/dev/fd/{write_end}'],
@@ -82,6 +99,12 @@ class CrmMonStream:
     def schedule_retry(self) -> None:
         """Schedules a restart, which produces a new report even if the cluster does not change."""
         self.restart_at = monotonic() + RETRY_SECONDS
+
+    def restart_if_outdated(self) -> None:
+        """Schedules a restart if crm_mon may have missed the last change of the CIB."""
+        if self.process and self.may_have_missed_change and query_cib_version() == self.cib_version:
+            self.restart_at = 0
+        self.may_have_missed_change = False
 
     def get_descriptors(self) -> List[int]:
         """Returns the file descriptors that become readable when read_report() has work to do."""
@@ -125,6 +148,9 @@ class CrmMonStream:
         reports = [bytes(body) + END_OF_REPORT for body in bodies if b'<node ' in body]
         if not reports:
             return None
+        if not self.has_reported:
+            before, self.cib_version = self.cib_version, query_cib_version()
+            self.may_have_missed_change = before != self.cib_version
         self.has_reported = True
         log_recovery('read the status')
         return reports[-1]

@@ -28,7 +28,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 // It sends one SIGTERM to its parent if the pattern in TOOL.signals matches that PID.
 const fakeTools = {
   // Like crm_mon 3.0.2, it rejects --pid-file. It reports when it starts, and after each
-  // change unless the file "late" exists.
+  // change unless the file "late" exists. It runs the file "race" between its read and its first report.
   crm_mon: `case "$*" in
     *--help-all*) echo --exclude; exit ;;
     *--pid-file*) exit 1 ;;
@@ -38,12 +38,14 @@ const fakeTools = {
   echo >>starts
   to="$*"
   rm -f written
+  [ ! -e race ] || { cp status.xml old; . ./race; rm race; touch -r status.xml written; cat old >"\${to##*--output-to=}"; }
   while sleep 0.1; do
     [ ! -e late -o ! -e written ] && [ status.xml -nt written ] || continue
     touch -r status.xml written
     cat status.xml >"\${to##*--output-to=}"
   done`,
-  cibadmin: 'cat configuration.xml',
+  cibadmin:
+    '[[ $* != *--no-children* || ! -e cib ]] || exec cat cib; cat configuration.xml',
   crm_node: 'echo node1',
   crm_simulate: `echo '<transition_graph transition_id="0"/>'`,
 };
@@ -100,7 +102,7 @@ const stopHelper = async () => {
 beforeEach(async () => {
   write('configuration.xml', '<configuration>\n</configuration>\n');
   write('status.xml', status);
-  for (const name of ['written', 'starts', 'output/status.xml'])
+  for (const name of ['written', 'starts', 'cib', 'output/status.xml'])
     rmSync(join(tempDir, name), { force: true });
   controller = spawn('pacemaker-controld', ['-c', 'while sleep 0.1; do :; done'], {
     env,
@@ -331,6 +333,22 @@ test('a refresh request publishes a change that crm_mon has not reported yet', a
   const isRefreshed = await requestPacemakerStatusRefresh(outputDirectory);
   process.kill(Number(helper.pid), 'SIGCONT');
   expect(isRefreshed).toBe(false);
+});
+
+test('restarts a crm_mon that has missed a change during its start, and only that one', async () => {
+  const countStarts = () => readFileSync(join(tempDir, 'starts'), 'utf8').length;
+  const before = countStarts();
+  write('later.xml', laterStatus);
+  write('cib', '<cib epoch="5" num_updates="1"/>');
+  write(
+    'race',
+    `cp later.xml status.xml; echo '<cib epoch="5" num_updates="2"/>' >cib`,
+  );
+  await requestPacemakerStatusRefresh(outputDirectory);
+  await expect.poll(() => read('status.xml'), PATIENTLY).toContain('later');
+  const confirmedAt = () => statSync(join(outputDirectory, 'alive')).mtimeMs;
+  await expect.poll(confirmedAt, PATIENTLY).toBeGreaterThan(Date.now() + 1_000);
+  expect(countStarts()).toBe(before + 2);
 });
 
 test('finishes its current step before a signal ends it', async () => {
