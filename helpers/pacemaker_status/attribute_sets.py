@@ -14,13 +14,20 @@ def rank_attribute_set(attribute_set: Element) -> Tuple[bool, float]:
     return attribute_set.get('id') == 'cib-bootstrap-options', max(-SCORE_INFINITY, min(score, SCORE_INFINITY))
 
 
+def index_references(root: Element) -> Dict[str, Element]:
+    """Returns the attribute sets and pairs that an `id-ref` refers to, by ID."""
+    ids = {each.get('id-ref') for each in root.iterfind('.//*[@id-ref]')}
+    return {each.get('id', ''): each for each in root.iterfind('.//*[@id]') if each.get('id') in ids} if ids else {}
+
+
 def merge_attribute_sets(sets: Iterable[Element], referable: Optional[Mapping[str, Element]] = None) -> Dict[str, str]:
-    """Returns the values of sets that are given in the order of the CIB. `referable` resolves the `id-ref` of a pair.
+    """Returns the values of sets that are given in the order of the CIB. `referable` resolves each `id-ref`.
 
     Pacemaker prefers cib-bootstrap-options, then the higher score, then the later set. Within a set, the first pair wins.
     The result can differ from Pacemaker's if a set has a rule.
     """
-    ascending = list(sets)
+    referable = referable or {}
+    ascending = [referable.get(each.get('id-ref', ''), each) for each in sets]
     # Rules are not evaluated. A set with a rule usually has a high score, but is an exception, such as for the night. So if
     # any set has a rule, the sets are not ranked, and the last one wins, because it is taken for the one that applies at all
     # other times.
@@ -29,7 +36,7 @@ def merge_attribute_sets(sets: Iterable[Element], referable: Optional[Mapping[st
     values: Dict[str, str] = {}
     for attribute_set in reversed(ascending):
         for reference in attribute_set.iterfind('nvpair'):
-            pair = (referable or {}).get(reference.get('id-ref', ''), reference)
+            pair = referable.get(reference.get('id-ref', ''), reference)
             name, value = pair.get('name', ''), pair.get('value')
             if value is None:
                 continue

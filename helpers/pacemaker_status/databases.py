@@ -3,7 +3,7 @@ from typing import Dict, Iterator, List, Optional, Set, Tuple
 from xml.etree.ElementTree import Element, SubElement
 
 from .agents import AGENTS, Agent, Layout, Settings
-from .attribute_sets import merge_attribute_sets
+from .attribute_sets import index_references, merge_attribute_sets
 from .cib import is_positive, is_true
 from .placement import PROMOTED_ROLES, Instance, ResourcePlacement
 
@@ -11,11 +11,14 @@ from .placement import PROMOTED_ROLES, Instance, ResourcePlacement
 class Database:
     """A promotable resource, and the row of its agent. An agent without a row gets the defaults."""
 
-    def __init__(self, primitive: Element, template: Optional[Element], clone: Element, defaults: List[Element]) -> None:
+    def __init__(
+        self, primitive: Element, template: Optional[Element], clone: Element, options: Dict[str, str],
+        referable: Dict[str, Element],
+    ) -> None:
         definitions = [primitive] if template is None else [template, primitive]
 
         def read_sets(tag: str) -> Dict[str, str]:
-            return merge_attribute_sets(each for owner in definitions for each in owner.iterfind(tag))
+            return merge_attribute_sets((each for owner in definitions for each in owner.iterfind(tag)), referable)
 
         self.resource = primitive.get('id', '')
         self.agent = AGENTS.get(definitions[0].get('type', ''), Agent())
@@ -28,7 +31,6 @@ class Database:
         ]
         self.settings = Settings(self.resource, parameters, any(map(is_positive, check_levels)))
         self.state_attribute = self.agent.state_attribute(self.settings)
-        options = {**merge_attribute_sets(defaults), **merge_attribute_sets(clone.iterfind('meta_attributes'))}
         self.is_unique = is_true(options.get('globally-unique', ''))
         # A bundle takes the option from its primitive. A clone does not.
         notify = {**options, **(read_sets('meta_attributes') if clone.tag == 'bundle' else {})}.get('notify', '')
@@ -38,13 +40,15 @@ class Database:
 def list_databases(root: Element) -> Iterator[Database]:
     """Yields the promotable resources in a CIB, or in a part of it that has the configuration."""
     templates = {template.get('id'): template for template in root.iterfind('.//resources/template')}
-    defaults = root.findall('.//rsc_defaults/meta_attributes')
+    referable = index_references(root)
+    defaults = merge_attribute_sets(root.iterfind('.//rsc_defaults/meta_attributes'), referable)
     for clone in root.iterfind('.//resources/*'):
-        options = merge_attribute_sets(clone.iterfind('meta_attributes'))
+        options = merge_attribute_sets(clone.iterfind('meta_attributes'), referable)
         is_promotable_bundle = any({'promoted-max', 'masters'} & {*child.attrib} for child in clone)
         if clone.tag == 'master' or is_promotable_bundle or is_true(options.get('promotable', '')):
             for primitive in clone.iter('primitive'):
-                yield Database(primitive, templates.get(primitive.get('template', '')), clone, defaults)
+                template = templates.get(primitive.get('template', ''))
+                yield Database(primitive, template, clone, {**defaults, **options}, referable)
 
 
 class Databases:

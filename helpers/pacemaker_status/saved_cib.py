@@ -5,7 +5,7 @@ from time import monotonic
 from typing import Dict, Optional, Tuple
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
-from .attribute_sets import merge_attribute_sets
+from .attribute_sets import index_references, merge_attribute_sets
 from .cib import is_false, is_true
 from .failure_log import log_failure, log_recovery
 from .limits import MAX_PREDICTION_CIB_MIB, MIB
@@ -17,16 +17,19 @@ SAVED_CIB_PATH = '/var/lib/pacemaker/cib/cib.xml'
 RECHECK_SECONDS = 300
 
 
+def may_unmanage(pair: Element) -> bool:
+    """Returns whether an nvpair takes a resource, or those of a node, out of Pacemaker's control."""
+    name, value = pair.get('name'), pair.get('value', '')
+    return name == 'is-managed' and is_false(value) or name == 'maintenance' and is_true(value)
+
+
 class SavedCib:
     """The configuration that Pacemaker would start with."""
 
     def __init__(self, root: Element) -> None:
         self.root = root
-        self.referable = {
-            each.get('id', ''): each
-            for each in root.iterfind('.//*[@id]')
-            if each.tag in ('template', 'meta_attributes', 'instance_attributes', 'nvpair')
-        }
+        self.referable = index_references(root)
+        self.templates = {each.get('id', ''): each for each in root.iter('template')}
 
     def wants_services(self) -> bool:
         """Returns whether Pacemaker would start a resource other than a fence device, if it had a node for it."""
@@ -49,6 +52,9 @@ class SavedCib:
         may_be_transient = any(not name.startswith('#') or name.startswith('#health') for name in attributes)
         if not nodes or may_be_transient or self.root.find('.//rsc_ticket') is not None:
             return False
+        # The scheduler would take an unmanaged resource for stopped, although it may run, and let others start.
+        if any(map(may_unmanage, self.root.iter('nvpair'))):
+            return False
         root = fromstring(tostring(self.root))
         if root.find('status') is None:
             SubElement(root, 'status')
@@ -68,7 +74,7 @@ class SavedCib:
 
     def is_wanted(self, resource: Element, inherited: Dict[str, str]) -> bool:
         """Returns whether an element is, or contains, a service that is enabled and managed."""
-        template = self.referable.get(resource.get('template', ''), resource)
+        template = self.templates.get(resource.get('template', ''), resource)
         # The sets of a template compete with the resource's own, as if they were listed before them.
         owners = [resource] if template is resource else [template, resource]
         meta = {**inherited, **self.read_attributes('meta_attributes', *owners)}

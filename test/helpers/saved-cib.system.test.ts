@@ -34,6 +34,16 @@ test.each([
       `<group id="both">${primitive('ip', set('meta_attributes', 'target-role', 'Stopped'))}${WEB}</group>`,
     ),
   ],
+  ...[
+    ['is-managed', 'false'],
+    ['maintenance', 'true'],
+  ].map(([name = '', value = '']) => [
+    `a first member with ${name}=${value}, which may run`,
+    'wanted',
+    cib(
+      `<group id="both">${primitive('ip', set('meta_attributes', name, value))}${WEB}</group>`,
+    ),
+  ]),
   [
     'a rule that disables the service now',
     'none',
