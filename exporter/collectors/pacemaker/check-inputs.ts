@@ -15,6 +15,7 @@ import {
   type ServiceAssessment,
 } from './assessment.ts';
 import type { DerivedInputs } from './checks/inputs.ts';
+import { allowForExpiry } from './problems/expiry.ts';
 import {
   createServiceBlocksRebootPredicate,
   findRebootProblems,
@@ -25,22 +26,28 @@ import type { CorosyncStateWithPacemaker } from './state.ts';
 
 const listServiceProblems = memoizeFinder(
   ({ state, services, predictions }: ServiceAssessment) =>
-    findServiceProblems(
+    allowForExpiry(
       state,
-      services,
-      createServiceBlocksRebootPredicate(state, predictions),
+      findServiceProblems(
+        state,
+        services,
+        createServiceBlocksRebootPredicate(state, predictions),
+      ),
     ),
 );
 
 const listRiskProblems = memoizeFinder(({ state, services }: ServiceAssessment) =>
-  findRebootRiskAndCloneProblems(state, services),
+  allowForExpiry(state, findRebootRiskAndCloneProblems(state, services)),
 );
 
 const listRebootProblems = memoizeFinder((assessment: ServiceAssessment) =>
-  findRebootProblems(assessment.state, assessment.services, [
-    ...listRiskProblems(assessment),
-    ...listServiceProblems(assessment),
-  ]),
+  allowForExpiry(
+    assessment.state,
+    findRebootProblems(assessment.state, assessment.services, [
+      ...listRiskProblems(assessment),
+      ...listServiceProblems(assessment),
+    ]),
+  ),
 );
 
 const deriveFromAssessment =

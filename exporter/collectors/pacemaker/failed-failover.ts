@@ -1,9 +1,12 @@
-import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { sh } from '../../util/shell.ts';
 import type { ResourceObstacleKind } from './causes.ts';
-import { findResourceById, isCommandLineBan, listBans } from './lookup.ts';
+import {
+  dependsOnChangingRule,
+  findResourceById,
+  isCommandLineBan,
+  listBans,
+} from './lookup.ts';
 import { SCORE_INFINITY } from './parse/values.ts';
-import { getElementId, listChildren, type XmlElement } from './parse/xml.ts';
 import { findWhyResourceIsDown, isResourceUnavailable } from './resource-status.ts';
 import { getServiceName, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
@@ -115,22 +118,5 @@ const isExcludedByConstraint = (
 ): boolean =>
   listBans(state, resource).some(
     (ban) =>
-      ban.node === node &&
-      !isCommandLineBan(ban) &&
-      !collectAgentRuleIds(state).has(ban.id),
+      ban.node === node && !isCommandLineBan(ban) && !dependsOnChangingRule(ban, state),
   );
-
-/** Collects the IDs of the rules that test an agent's attribute, and those of their constraints. */
-const collectAgentRuleIds = memoizeByObjectIdentity(
-  ({ source }: PacemakerState): ReadonlySet<string> =>
-    new Set(
-      source?.cib.constraints
-        .flatMap((constraint) => [constraint, ...listChildren(constraint, 'rule')])
-        .filter(hasExpression)
-        .map(getElementId),
-    ),
-);
-
-// pacemaker-status keeps only the expressions on such attributes, and those on the date.
-const hasExpression = (element: XmlElement): boolean =>
-  element.tagName === 'expression' || listChildren(element).some(hasExpression);

@@ -1,6 +1,7 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
+import { getElementId, listChildren, type XmlElement } from './parse/xml.ts';
 import type {
   LocationBan,
   PacemakerNode,
@@ -101,6 +102,27 @@ export const listBans = (
 
 /** Whether `crm_resource --ban` or `--move` has created a ban. */
 export const isCommandLineBan = ({ id }: LocationBan): boolean => id.startsWith('cli-');
+
+/** Whether a ban comes from a rule about the date, or about an attribute that an agent sets. */
+export const dependsOnChangingRule = (
+  { id }: LocationBan,
+  state: PacemakerState,
+): boolean => collectChangingRuleIds(state).has(id);
+
+/** Collects the IDs of such rules, and those of their constraints. */
+const collectChangingRuleIds = memoizeByObjectIdentity(
+  ({ source }: PacemakerState): ReadonlySet<string> =>
+    new Set(
+      source?.cib.constraints
+        .flatMap((constraint) => [constraint, ...listChildren(constraint, 'rule')])
+        .filter(hasExpression)
+        .map(getElementId),
+    ),
+);
+
+// pacemaker-status keeps only the expressions on such attributes, and those on the date.
+const hasExpression = (element: XmlElement): boolean =>
+  element.tagName === 'expression' || listChildren(element).some(hasExpression);
 
 /** Lists the events of one resource, the newest first. */
 export const listResourceEvents = (

@@ -278,3 +278,40 @@ test('a lost instance in a container is reported for the host', () => {
   cluster.settle();
   expect(listDegraded(cluster)).toEqual([expect.stringMatching(/stopped db node\d$/)]);
 });
+
+test('waiting may help with a ban that has a lifetime, or a failure that has a timeout', () => {
+  const isPermanent = (cluster: Scheduler) => {
+    const [problem] = cluster.assess().problems;
+    expect(problem?.check.id).toBe('PacemakerFailoverNotReady');
+    return problem?.rebootRefusal?.permanent ?? problem?.check.rebootRefusal?.permanent;
+  };
+  const ban = (options: string) => {
+    const cluster = new Scheduler({ resources: primitive('web') });
+    cluster.runCommand(`crm_resource --ban --resource web --node node2 ${options}`);
+    return cluster;
+  };
+  const fail = (meta: Attributes) =>
+    new Scheduler(
+      { resources: primitive('web', { meta: { 'migration-threshold': 1, ...meta } }) },
+      'web_start_0@node1=1',
+    );
+  expect(isPermanent(ban(''))).toBe(true);
+  expect(isPermanent(ban('--lifetime PT1H'))).toBe(false);
+  expect(isPermanent(fail({}))).toBe(true);
+  expect(isPermanent(fail({ 'failure-timeout': '1h' }))).toBe(false);
+});
+
+test('notify=true counts if the clone has it by a reference', () => {
+  const shared =
+    '<meta_attributes id="shared"><nvpair id="n" name="notify" value="true"/></meta_attributes>';
+  const own =
+    '<meta_attributes id="own"><nvpair id="p" name="promotable" value="true"/><nvpair id-ref="n"/></meta_attributes>';
+  const operations =
+    '<op id="ID-p" name="monitor" interval="9s" role="Promoted"/><op id="ID-m" name="monitor" interval="10s"/>';
+  const cluster = new Scheduler({
+    attributes: { 1: { 'master-db': 100 }, 2: { 'master-db': 10 } },
+    resources: `<clone id="other">${shared}${primitive('web')}</clone>
+      <clone id="db-clone">${own}${primitive('db', { type: 'redis', operations })}</clone>`,
+  });
+  expect(judge(cluster)).toEqual(['ready']);
+});
