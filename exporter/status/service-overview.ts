@@ -111,7 +111,7 @@ function createLastNodeFinder({
   for (const event of events) {
     if (event.kind === 'started' || event.kind === 'stopped')
       lastNodes.set(event.resource, lastNodes.get(event.resource) ?? event.node);
-    if (event.kind === 'promoted')
+    if (event.kind === 'promoted' || event.kind === 'demoted')
       lastPrimaries.set(
         event.resource,
         lastPrimaries.get(event.resource) ?? event.node,

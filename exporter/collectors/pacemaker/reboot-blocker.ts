@@ -8,7 +8,7 @@ import {
 } from '../../model/reboot.ts';
 import type { RebootContribution } from '../collector.ts';
 import { PacemakerFailoverUnknown } from './checks/services.ts';
-import { explainUnjudgedLayout } from './databases.ts';
+import { explainUnjudgedLayout, listWorkingNodes } from './databases.ts';
 import { listResourcesOnNode } from './failover.ts';
 import { findUncertainFencing } from './failover-status.ts';
 import type {
@@ -74,11 +74,25 @@ function judgeDatabases(
     ({ promotable, active }) => promotable && active.some(isOnNode),
   );
   const announcement = {
-    assumptions: resources
-      .filter(({ id }) => !state.databases?.get(id)?.stateAttribute)
-      .map(
-        ({ id }) => `the promotion scores of ${id} show which instances have its data`,
-      ),
+    assumptions: [
+      ...resources
+        .filter(({ id }) => !state.databases?.get(id)?.stateAttribute)
+        .map(
+          ({ id }) =>
+            `the promotion scores of ${id} show which instances have its data`,
+        ),
+      // Pacemaker does not show whether a database waits for a replica at each commit.
+      ...resources
+        .filter(
+          (resource) =>
+            listWorkingNodes(resource, state).filter((node) => !aliases.includes(node))
+              .length === 1,
+        )
+        .map(
+          ({ id }) =>
+            `${id} accepts writes without a replica (synchronous commits would hang until ${name} is back)`,
+        ),
+    ],
     notRejoining: resources
       .filter(({ id }) => state.databases?.get(id)?.rejoins === false)
       // Without a replica, nothing takes over, and the primary returns as the primary.

@@ -54,7 +54,7 @@ const NOT_REJOINING =
 
 test('an approval says that the former primary will not rejoin, and links the runbook', () => {
   const answer = ask(NOT_REJOINING);
-  expect(answer).toMatchObject({ yes: true, notRejoining: ['db'], assumptions: [] });
+  expect(answer).toMatchObject({ yes: true, notRejoining: ['db'] });
   expect(formatRebootAnswer(answer)).toMatch(
     /^Does not rejoin: db\. .*runbooks\.md#rebuild-a-former-primary$/m,
   );
@@ -68,11 +68,25 @@ test.each([
 });
 
 test('an approval says so if a database is judged only by its promotion scores', () => {
-  expect(ask('').assumptions).toEqual([
+  const instances = ['node1*', 'node2', 'node3'];
+  expect(ask('', { instances }).assumptions).toEqual([
     expect.stringContaining('promotion scores of db'),
   ]);
+  expect(ask(NOT_REJOINING, { instances }).assumptions).toEqual([]);
   expect(ask('', { instances: ['node2*', 'node3'] }).assumptions).toEqual([]);
 });
+
+test.each([
+  ['primary', ['node1*', 'node2']],
+  ['replica', ['node1', 'node2*']],
+])(
+  'the approval for the %s of two instances says that synchronous commits would hang',
+  (_, instances) => {
+    expect(ask(NOT_REJOINING, { instances }).assumptions).toEqual([
+      'db accepts writes without a replica (synchronous commits would hang until node1 is back)',
+    ]);
+  },
+);
 
 test('the reboot of a node of a scale-out system is unknown, and that of another node is not', () => {
   const xml = '<database resource="db" scale-out="true"/>';
@@ -131,13 +145,16 @@ test.each([
   ]);
 });
 
-test('a stopped database was last on its primary, although a replica stopped later', () => {
-  const events: ClusterEvent[] = [
-    { kind: 'stopped', resource: 'db', node: 'node2', time: 3_000 },
-    { kind: 'stopped', resource: 'db', node: 'node1', time: 2_000 },
-    { kind: 'promoted', resource: 'db', node: 'node1', time: 1_000 },
-  ];
-  const pacemaker = buildPacemaker([buildResource('db', [], DATABASE)]);
-  const { services } = serializeStatusV1(buildCluster({ pacemaker, events }));
-  expect(services[0]?.lastNode).toBe('node1');
-});
+test.each(['promoted', 'demoted'] as const)(
+  'a stopped database was last where it was %s, although a replica stopped later',
+  (kind) => {
+    const events: ClusterEvent[] = [
+      { kind: 'stopped', resource: 'db', node: 'node2', time: 3_000 },
+      { kind: 'stopped', resource: 'db', node: 'node1', time: 2_000 },
+      { kind, resource: 'db', node: 'node1', time: 1_000 },
+    ];
+    const pacemaker = buildPacemaker([buildResource('db', [], DATABASE)]);
+    const { services } = serializeStatusV1(buildCluster({ pacemaker, events }));
+    expect(services[0]?.lastNode).toBe('node1');
+  },
+);
