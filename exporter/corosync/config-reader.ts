@@ -238,11 +238,10 @@ async function readConfiguration(
   const wasReloaded = (await cmap.get('config.reload_in_progress')) !== undefined;
   const startupSettings = wasReloaded ? previous?.startupSettings : settings;
   const autoTieBreakerNode =
-    startupSettings &&
-    (startupSettings.get('quorum.auto_tie_breaker_node') || 'lowest');
+    (startupSettings ?? settings).get('quorum.auto_tie_breaker_node') || 'lowest';
   return {
     settings,
-    value: { ...value, autoTieBreakerNode },
+    value: { ...value, autoTieBreakerNode, isTieBreakerUnconfirmed: !startupSettings },
     isCorosync2,
     wasReloaded,
     startupSettings,

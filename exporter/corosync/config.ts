@@ -98,10 +98,11 @@ export interface RunningCorosyncConfig {
   readonly qnetdHost?: string | undefined;
   /**
    * The value of `auto_tie_breaker_node`: `lowest`, `highest`, or a list of node IDs, of
-   * which the first one that is a member counts. A reload changes the value in cmap but not
-   * in effect, so it is undefined after a reload that the exporter has not seen.
+   * which the first one that is a member counts.
    */
   readonly autoTieBreakerNode?: string | undefined;
+  /** A reload that the exporter has not seen may have changed that value in cmap, but not in effect. */
+  readonly isTieBreakerUnconfirmed?: boolean;
   /** `wait_for_all` withholds quorum, because not all nodes have been seen yet. */
   readonly waitingForAll: boolean;
   /** The value of `quorum.expected_votes`. 0 means the sum of all votes. */

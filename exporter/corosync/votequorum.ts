@@ -43,7 +43,9 @@ export function keepsQuorumWithoutNode(
   if (!isHalf || !hasVotequorumFlag(votes, AUTO_TIE_BREAKER)) return false;
   if (configuration?.autoTieBreakerNode === undefined) return undefined;
   const preferredId = findTieBreakerNode(configuration.autoTieBreakerNode, members);
-  return preferredId !== undefined && preferredId !== nodeId;
+  // The operator can accept an unknown result, so the probable tie breaker is refused.
+  if (preferredId === undefined || preferredId === nodeId) return false;
+  return configuration.isTieBreakerUnconfirmed ? undefined : true;
 }
 
 /** Counts the votes that would remain if a member failed. Undefined if that is unknown. */

@@ -46,7 +46,7 @@ function formatTitle(event: ClusterEvent): string {
       return `${subject} was not scheduled for ${event.seconds.toFixed(1)} s`;
     }
     case 'duplicate':
-      return `${event.resource} ran on ${event.node} and ${event.other} at the same time`;
+      return `${event.resource} was found on ${event.node} and ${event.other} at the same time`;
     case 'fenced':
       return `${event.by} fenced ${event.node}`;
     case 'fencingFailed':

@@ -245,19 +245,22 @@ test.each([
   expect((await read()).configuration?.reloadFailed).toBe(hasFailed);
 });
 
-test('the tie breaker is that of the start, and unknown after a reload that was not seen', async () => {
+test('the tie breaker is that of the start, and unconfirmed after a reload that was not seen', async () => {
   await read();
   corosync.configure({
     'quorum.auto_tie_breaker_node': 'highest',
     'config.reload_in_progress': 0,
   });
   await pass(1);
-  expect((await read()).configuration?.autoTieBreakerNode).toBe('lowest');
+  expect((await read()).configuration).toMatchObject({
+    autoTieBreakerNode: 'lowest',
+    isTieBreakerUnconfirmed: false,
+  });
   const restarted = new ClusterMonitor({ corosync, joinsGroups: false });
-  expect((await read(restarted)).configuration).toHaveProperty(
-    'autoTieBreakerNode',
-    undefined,
-  );
+  expect((await read(restarted)).configuration).toMatchObject({
+    autoTieBreakerNode: 'highest',
+    isTieBreakerUnconfirmed: true,
+  });
 });
 
 test('the hashes are those that the released exporters compute', async () => {

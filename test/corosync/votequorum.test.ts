@@ -113,6 +113,17 @@ test('with auto_tie_breaker, half of the votes is enough for the side that has t
   expect(without([1, 1, 1, 1], '4', [4])).toEqual([false, false, false, true]);
 });
 
+test('an unconfirmed tie breaker is still needed, and any other node may be', () => {
+  const state = buildCluster({
+    nodes: 2,
+    flags: Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER,
+  });
+  const configuration = { ...state.configuration, isTieBreakerUnconfirmed: true };
+  expect(
+    [1, 2].map((id) => keepsQuorumWithoutNode({ ...state, configuration }, id)),
+  ).toEqual([false, undefined]);
+});
+
 test('the result is unknown if the current votes differ from corosync.conf', () => {
   expect(predictQuorum({ nodes: [1, 1, 1], total: 5 })).toEqual([
     true,

@@ -56,6 +56,7 @@ export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
   'noOtherNode',
   'onlyNode',
   'quorumAfterFailure',
+  'quorumUnknown',
   'removedNode',
   'retrying',
   'simulationLimit',
@@ -325,6 +326,11 @@ export function describeSingleObstacle(
       return readOnly('Pacemaker has no quorum', SHOW_STATUS);
     case 'quorumAfterFailure':
       return readOnly('the other nodes would lose quorum', SHOW_VOTES_COMMAND);
+    case 'quorumUnknown':
+      return readOnly(
+        'it is unknown whether the other nodes would keep quorum (see CorosyncQuorumMarginUnknown)',
+        SHOW_VOTES_COMMAND,
+      );
     case 'locked':
       return readOnly(
         `shutdown-lock keeps the resource on ${name}, which was shut down`,

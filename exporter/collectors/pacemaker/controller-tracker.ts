@@ -42,14 +42,17 @@ export class ControllerTracker {
     }
   }
 
-  /**
-   * Lists the names of the nodes that still run the controller which has reported their results,
-   * unless a node that is cut off stops its resources.
-   */
-  listUninterruptedNodes({ nodes, noQuorumPolicy }: PacemakerState): string[] {
+  /** Lists the nodes with the same controller, unless a node that is cut off stops its resources. */
+  listUninterruptedNodes(state: PacemakerState): string[] {
     const runsWithoutQuorum =
-      noQuorumPolicy === 'ignore' || noQuorumPolicy === 'freeze';
-    if (!runsWithoutQuorum && !this.#canBothSidesHaveQuorum) return [];
+      state.noQuorumPolicy === 'ignore' || state.noQuorumPolicy === 'freeze';
+    return runsWithoutQuorum || this.#canBothSidesHaveQuorum
+      ? this.listNodesWithSameController(state)
+      : [];
+  }
+
+  /** Lists the names of the nodes that still run the controller which has reported their results. */
+  listNodesWithSameController({ nodes }: PacemakerState): string[] {
     return nodes
       .filter(
         ({ id = 0 }) =>

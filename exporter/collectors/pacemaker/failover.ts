@@ -22,8 +22,8 @@ export interface NodeFailureSimulationResult {
   readonly node: string;
   /** Why resources would not start on the remaining nodes. */
   readonly causes: ObstaclesByResourceId;
-  /** The remaining nodes would keep quorum. */
-  readonly quorate: boolean;
+  /** The remaining nodes would keep quorum. Undefined if that is unknown. */
+  readonly quorate: boolean | undefined;
 }
 
 /**
@@ -89,9 +89,14 @@ export function findFailoverBlockers(
     state,
     simulation.causes,
   );
+  const doubt: ResourceObstacle | undefined =
+    simulation.quorate === undefined && state.noQuorumPolicy !== 'ignore'
+      ? { kind: 'quorumUnknown' }
+      : undefined;
   const blockers = new Map<string, FailoverBlocker & { resources: string[] }>();
   for (const resource of listResourcesOnNode(state, simulation.node)) {
-    const cause = findFailoverCause(resource, state, simulation, fencingObstacle);
+    const cause =
+      findFailoverCause(resource, state, simulation, fencingObstacle) ?? doubt;
     if (cause === undefined) continue;
     const { text, command } = explainObstacleWithNextStep(cause);
     const resources = blockers.get(text)?.resources ?? [];
@@ -102,7 +107,8 @@ export function findFailoverBlockers(
       command,
       fenceDevice: cause.device,
       isIntentional: (isPinningConstraint(cause) && !cause.device) || undefined,
-      isCauseUnknown: (cause.kind === 'timeout' && !cause.device) || undefined,
+      isCauseUnknown:
+        cause === doubt || (cause.kind === 'timeout' && !cause.device) || undefined,
       mayPass: !needsOperator(cause) || undefined,
     });
   }
@@ -121,7 +127,7 @@ function findFailoverCause(
   fencingObstacle: ResourceObstacle | undefined,
 ): ResourceObstacle | undefined {
   if (state.nodes.length === 1) return { kind: 'onlyNode' };
-  const lacksQuorum = !quorate && state.noQuorumPolicy !== 'ignore';
+  const lacksQuorum = quorate === false && state.noQuorumPolicy !== 'ignore';
   const cause = causes.get(resource.id);
   // A clone has a cause if it depends on a resource that runs only on the failed node.
   if (isResourceServedByOtherNode(resource, failedNode) && !cause)

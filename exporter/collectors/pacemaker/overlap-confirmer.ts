@@ -24,11 +24,11 @@ export class OverlapConfirmer {
   filter(
     events: readonly ResourceManagerEvent[] | undefined,
     state: PacemakerState,
-    uninterruptedNodes: readonly string[],
+    nodesWithSameController: readonly string[],
   ): readonly ResourceManagerEvent[] | undefined {
     const ids = listLastingOverlaps(state)
       .filter(({ duplicates }) =>
-        duplicates?.some((node) => !uninterruptedNodes.includes(node)),
+        duplicates?.some((node) => !nodesWithSameController.includes(node)),
       )
       .map(({ id }) => id);
     for (const id of this.#overlaps.keys())

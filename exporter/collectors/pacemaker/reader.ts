@@ -64,7 +64,7 @@ export class PacemakerStatusReader
   readonly #parse = memoizeLast(this.#parseFiles.bind(this));
   readonly #parseConfiguration = memoizeLast((xml: string) => new Cib(xml));
   readonly #predictFailover = memoizeLast(
-    (state: PacemakerState, xml: string, node: string, quorate: boolean) =>
+    (state: PacemakerState, xml: string, node: string, quorate: boolean | undefined) =>
       predictFailover(state, this.#filterXml(xml), node, quorate),
   );
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
@@ -126,7 +126,7 @@ export class PacemakerStatusReader
       events: this.#overlaps.filter(
         summary?.events,
         state,
-        this.#controllers.listUninterruptedNodes(state),
+        this.#controllers.listNodesWithSameController(state),
       ),
       changes,
     };
@@ -240,7 +240,7 @@ export class PacemakerStatusReader
     const { localId = 0 } = corosync;
     const quorate = keepsQuorumWithoutNode(corosync, localId);
     const simulation = this.#readFile('losses');
-    if (!simulation || quorate === undefined) return {};
+    if (!simulation || !corosync.votes || !corosync.members) return {};
     // After a change, the simulation follows a few seconds later.
     if (!haveSameGeneration(status.text, simulation.text)) return {};
     const node = state.nodes.find(({ id }) => id === localId)?.name ?? '';
@@ -267,7 +267,7 @@ function predictFailover(
   state: PacemakerState,
   simulationXml: string,
   node: string,
-  quorate: boolean,
+  quorate: boolean | undefined,
 ): NodeFailoverPrediction {
   const causes = parseSimulatedObstacles(simulationXml);
   const blockers = findFailoverBlockers(state, { node, causes, quorate });

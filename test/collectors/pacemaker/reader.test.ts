@@ -4,6 +4,7 @@ import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { describeEvent } from '../../../exporter/model/event-text.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
+import { VotequorumFlag } from '../../../src/index.ts';
 import { buildCluster } from '../../support/states.ts';
 import { createHelperOutput, readRecordedXml } from './situation.ts';
 
@@ -21,6 +22,51 @@ test('a failover prediction is used only with the status that it was made for', 
   expect((await read('1', '1')).blockedResources).toEqual(['vip', 'nginx']);
   expect((await read('2', '1')).state?.pacemaker?.status).toBeTypeOf('object');
   expect((await read('2', '1')).blockedResources).toBeUndefined();
+});
+
+test('an unknown quorum without the node makes the failover unknown, and says why', async () => {
+  const base = buildCluster({
+    nodes: 2,
+    flags: VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER,
+  });
+  const configuration = {
+    ...base.configuration,
+    autoTieBreakerNode: 'highest',
+    isTieBreakerUnconfirmed: true,
+  };
+  const texts = {
+    status: `${readRecordedXml('healthy-status')}<!-- 1 -->\n`,
+    losses: '<!-- 1 -->\n',
+  };
+  const reader = new PacemakerStatusReader(createHelperOutput((name) => texts[name]));
+  expect(
+    (await reader.report({ ...base, configuration })).failoverBlockers,
+  ).toMatchObject([
+    { isCauseUnknown: true, cause: expect.stringContaining('would keep quorum') },
+  ]);
+});
+
+test.each([
+  ['the same controllers counts at once', 3, ['duplicate']],
+  ['a new controller waits for a fresh status', 4, []],
+])('an unmanaged overlap of nodes with %s', async (_, pid, kinds) => {
+  const healthy = readRecordedXml('healthy-status').replace(
+    /(<resource id="vip"[^>]*)managed="true"/,
+    '$1managed="false"',
+  );
+  const both = '<node name="node1" cached="true"/><node name="node3" cached="true"/>';
+  let text = healthy;
+  const reader = new PacemakerStatusReader(createHelperOutput(() => text));
+  const read = (pids) =>
+    reader.report(
+      buildCluster({ groups: [{ name: 'crmd', members: { 1: 1, 2: 1, 3: 1 }, pids }] }),
+    );
+  await read({ 1: 1, 2: 2, 3: 3 });
+  text = healthy.replace(/<node name="node1" id="1" cached="true".>/, both);
+  const { events } = await read({ 1: 1, 2: 2, 3: pid });
+  expect(events.map(({ kind }) => kind).filter((kind) => kind === 'duplicate')).toEqual(
+    kinds,
+  );
 });
 
 test('a brief duplicate is recorded in the history exactly once', async () => {
@@ -41,7 +87,7 @@ test('a brief duplicate is recorded in the history exactly once', async () => {
     (change) => describeEvent(change)[0],
   );
   expect(titles.filter((text) => text.startsWith('vip '))).toEqual([
-    'vip ran on node1 and node3 at the same time',
+    'vip was found on node1 and node3 at the same time',
   ]);
 });
 
