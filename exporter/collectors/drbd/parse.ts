@@ -133,7 +133,8 @@ function canRuleOutUnseenWrites({
 /**
  * Whether the out-of-sync counters of a volume show writes that the peers lack. DRBD 9 does not clear
  * the counter between two secondaries for blocks that both have received from the primary. So a
- * secondary believes it only if it has refused, and is ahead of, every replica that it cannot see.
+ * secondary believes it only if it has refused, and is ahead of, every peer that it cannot see:
+ * even a diskless one can be the primary.
  */
 function areCountersReliable(
   volume: number,
@@ -144,7 +145,6 @@ function areCountersReliable(
   return (peersByVolume.get(volume) ?? []).every(
     ({ connection, device }) =>
       isConnected(connection) ||
-      device['peer-client'] ||
       (classifyConnection(connection) === 'standAlone' && device['out-of-sync'] > 0),
   );
 }

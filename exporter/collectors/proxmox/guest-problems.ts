@@ -43,7 +43,10 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
         forSeconds: status.lacksPeerReport ? Infinity : undefined,
       });
     case 'unreported':
-      return createProblem(checks.ProxmoxFailoverUnknown, labels, details);
+      // The operator can accept what is unknown, so it must not hide a known obstacle.
+      return status.whileRunning.kind === 'notReady'
+        ? reportGuest(guest, status.whileRunning)
+        : createProblem(checks.ProxmoxFailoverUnknown, labels, details);
     case 'stopped':
     case 'error':
       return createProblem(checks.ProxmoxGuestDown[kind], labels, details);

@@ -25,8 +25,11 @@ export type GuestStatus =
     })
   /** It counts as running, but its node cannot reach the storage of one of its disks. */
   | (CauseAndSuggestedCommand & { readonly kind: 'storageLost' })
-  /** Nothing current says whether it runs. */
-  | (CauseAndSuggestedCommand & { readonly kind: 'unreported' })
+  /** Nothing current says whether it runs. If it does, `whileRunning` applies. */
+  | (CauseAndSuggestedCommand & {
+      readonly kind: 'unreported';
+      readonly whileRunning: GuestStatus;
+    })
   /** It should run, but does not. These are the variants of ProxmoxGuestDown. */
   | (CauseAndSuggestedCommand & {
       readonly kind: 'stopped' | 'error' | 'starting' | 'relocating';
@@ -53,9 +56,13 @@ export function determineGuestStatus(
     return { ...diagnoseFailedGuest(guest), kind: 'error' };
   if (!host?.online || guest.state === 'fence')
     return { ...diagnoseNodeFailure(guest, host, blocker), kind: 'stopped' };
+  const whileRunning: GuestStatus = blocker
+    ? { ...blocker, kind: blocker.kind ?? 'notReady' }
+    : { kind: 'ready' };
   if (isRunStateUnknown(guest, input.nodes))
     return {
       kind: 'unreported',
+      whileRunning,
       cause: `neither pve-ha-lrm nor pvestatd on ${guest.node} reports whether the guest runs`,
       command: formatLrmStatusCommand(guest.node),
     };
@@ -65,10 +72,7 @@ export function determineGuestStatus(
       cause: `${guest.node} cannot reach the storage ${guest.lostStorage}`,
       command: formatStorageStatusCommand(guest.node),
     };
-  if (guest.running)
-    return blocker
-      ? { ...blocker, kind: blocker.kind ?? 'notReady' }
-      : { kind: 'ready' };
+  if (guest.running) return whileRunning;
   const isWaiting =
     input.disarmed || guest.state === 'freeze' || guest.state === 'recovery';
   if (isWaiting && blocker) return { ...blocker, kind: 'stopped' };

@@ -49,6 +49,18 @@ test.each<DrbdScenario>([
     'DrbdCopyOld.uncertain node1',
   ],
   [
+    'a disconnected secondary does not believe its counter while a diskless peer may be the primary',
+    buildDrbdResource(
+      {
+        node2: standAlone,
+        node3: { connection: 'StandAlone', disk: 'DUnknown', client: true },
+      },
+      secondary,
+    ),
+    1,
+    'DrbdCopyOld.uncertain node1',
+  ],
+  [
     'a secondary that was disconnected by hand does not believe its counter for another secondary',
     buildDrbdResource(
       { node2: { connection: 'StandAlone' }, node3: standAlone },

@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
+import { decideReboot } from '../../support/reboot.ts';
+import { buildCluster } from '../../support/states.ts';
 import {
   assess,
   buildPinRule,
   type Files,
   identifyProblem,
+  readState,
   started,
   status,
 } from './pve.ts';
@@ -239,3 +242,24 @@ test.each([
     expect(services[0]?.status.text).toBe(text);
   },
 );
+
+test('an unknown state does not hide a local disk', () => {
+  const files = {
+    ...status({ 'vm:100': running }, {}, { node1: { timestamp: 0 } }),
+    guests: 'vm:100 node1',
+    'storage.cfg': 'zfspool: tank\n',
+    '100.conf': 'scsi0: tank:vm-100-disk-0',
+  };
+  const cluster = buildCluster({ proxmox: readState(files) });
+  expect(decideReboot(cluster, 'node1', { acceptsUnknown: true })).toMatchObject({
+    verdict: 'harmful',
+    code: 'ProxmoxFailoverNotReady',
+  });
+});
+
+test('an approval names what the failover prediction of a guest has not checked', () => {
+  const proxmox = readState(status({ 'vm:100': running }));
+  expect(decideReboot(buildCluster({ proxmox })).notChecked).toContainEqual(
+    expect.stringMatching(/memory.*bridges.*CPU type/),
+  );
+});
