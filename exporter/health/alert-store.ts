@@ -51,11 +51,13 @@ export class AlertTimerStore {
 
   constructor(stateDirectory: string) {
     this.#file = join(stateDirectory, 'problems');
-    const timers = readTimers(this.#file).filter(({ activeSeconds }) =>
-      isOldEnoughToRestore(activeSeconds),
-    );
+    const timers = readTimers(this.#file);
     this.savedCheckIds = new Set(timers.map(({ checkId }) => checkId));
-    this.#restored = new Map(timers.map((timer) => [timer.key, timer]));
+    this.#restored = new Map(
+      timers
+        .filter(({ activeSeconds }) => isOldEnoughToRestore(activeSeconds))
+        .map((timer) => [timer.key, timer]),
+    );
   }
 
   /** Returns when a problem began, if it was already active before the restart. */

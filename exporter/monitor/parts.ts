@@ -98,7 +98,7 @@ export function createMonitorParts(
     showsExitReasons,
     resolveNode,
     readShutdownCount: () => corosync.readShutdownCount(),
-    getRebootLock: () => peers.getState(true),
+    getRebootLock: () => peers.rebootLock.latestClaim,
     onEvent: options.onEvent,
     onError: (error) => errorLog.logFailure('history', error),
   });

@@ -57,7 +57,7 @@ export const changedFilesBlocker: ExporterRebootBlocker = {
     return {
       kind: 'unknown',
       code: 'KeyFileChanged',
-      reason: `Do not reboot ${name}. ${keyFile.path} has changed since Corosync read it. With another key than the other nodes, ${name} could not rejoin.`,
+      reason: `Do not reboot ${name}. By its timestamp, ${keyFile.path} has changed since Corosync read it. With another key than the other nodes, ${name} could not rejoin.`,
       permanent: true,
       nextStep: `Compare ${sh`sha256sum ${keyFile.path}`} on all nodes. If it differs, restore the key. Once it is the same, see the runbook "Reload Corosync".`,
       unproven: [`whether ${name} has the key that the cluster uses`],

@@ -562,3 +562,14 @@ test('an unreadable corosync.conf is listed as not checked', () => {
   expect(listRisks(true)).toContain('corosync.conf');
   expect(listRisks(false)).not.toContain('corosync.conf');
 });
+
+test('an approval names an invisible Ceph, and with DRBD the choice of the kernel, as not checked', () => {
+  const kernel = expect.stringContaining('if the boot loader selects one');
+  expect(listNotChecked(buildCluster())).toContainEqual(
+    expect.stringContaining('Ceph in an isolated container'),
+  );
+  expect(listNotChecked(buildCluster())).not.toContainEqual(kernel);
+  expect(listNotChecked(buildCluster({ drbd: { resources: [] } }))).toContainEqual(
+    kernel,
+  );
+});

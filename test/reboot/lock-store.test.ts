@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -115,4 +116,15 @@ test('no file content makes a claim last longer than the file says', () => {
     }),
     { seed: 1 },
   );
+});
+
+test('a claim is saved without waiting for a slow disk', async () => {
+  const handle = await open(directory);
+  const sync = vi
+    .spyOn(Object.getPrototypeOf(handle), 'sync')
+    .mockReturnValue(new Promise(() => {}));
+  await handle.close();
+  await save(buildClaim('boot-2'));
+  sync.mockRestore();
+  expect(loadAt(5_000)?.claims).toHaveLength(1);
 });

@@ -8,7 +8,7 @@ import {
   type LockGroupMessage,
 } from '../../formats/lock-messages.ts';
 import type { Node } from '../../model/node.ts';
-import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
+import type { NodeReportSharedWithPeers, RebootLockState } from '../../model/peers.ts';
 import {
   type LockReleaseResult,
   type RebootRefusal,
@@ -128,6 +128,15 @@ export class RebootLock {
   /** When the lock expires, in milliseconds since the Unix epoch. Undefined if it is free. */
   get expiresAt(): number | undefined {
     return this.#claims.listGranted().at(-1)?.expiresAt;
+  }
+
+  /** The latest claim, even if its grant has not arrived yet: the node can leave first. */
+  get latestClaim(): RebootLockState {
+    const claim = this.#claims.list().at(-1);
+    return {
+      rebootLockHolder: claim && this.#options.resolveNode(claim.nodeId),
+      rebootLockExpiresAt: claim?.expiresAt,
+    };
   }
 
   /**

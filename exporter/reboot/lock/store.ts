@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -9,7 +10,6 @@ import {
 } from '../../formats/lock-file.ts';
 import type { ActiveAndReleasedLockClaims } from '../../formats/lock-messages.ts';
 import { log } from '../../util/log.ts';
-import { replaceFile } from '../../util/replace-file.ts';
 
 /** Keeps what an exporter knows about the reboot lock across its restarts. */
 export interface RebootLockStore {
@@ -75,7 +75,11 @@ export class RebootLockFileStore implements RebootLockStore {
 
   async #write(state: ActiveAndReleasedLockClaims): Promise<void> {
     try {
-      await replaceFile(this.#file, encodeLockFile(state, this.#readNow()));
+      // A sync would delay the reply. The page cache survives SIGKILL, and the peers survive a crash.
+      await writeFile(`${this.#file}.new`, encodeLockFile(state, this.#readNow()), {
+        mode: 0o640,
+      });
+      await rename(`${this.#file}.new`, this.#file);
     } catch {
       // The event history is on the same disk, and already logs that it is unwritable.
     }
