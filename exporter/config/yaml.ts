@@ -55,6 +55,7 @@ export function parseYamlSettings(
     return new ConfigError(`${file}:${line}: ${key && `${key}: `}${remedy}`);
   };
   rejectDeepNesting(text, file);
+  rejectNoBreakSpaces(text, file);
   const lines = new LineCounter();
   const document = parseWithoutStackTraces(text, lines);
   rejectSyntaxErrors(document, text, createError, lines);
@@ -99,6 +100,15 @@ function rejectDeepNesting(text: string, file: string): void {
         `${file}:${line}: not valid YAML: nested too deeply. Close each [ and {`,
       );
   }
+}
+
+/** Text that is copied from a web page can have them. YAML takes them for a part of a key or value. */
+function rejectNoBreakSpaces(text: string, file: string): void {
+  const index = text.split('\n').findIndex((line) => /^[^#]*\u00A0/.test(line));
+  if (index >= 0)
+    throw new ConfigError(
+      `${file}:${index + 1}: replace each no-break space (U+00A0) with a plain space`,
+    );
 }
 
 function rejectSyntaxErrors(

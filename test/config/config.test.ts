@@ -157,6 +157,10 @@ test.each([
     Buffer.from('# Ü\ncollector.stats: ü', 'latin1'),
     'bad.yml:2: collector.stats: save the file in UTF-8',
   ],
+  [
+    '# a\xA0comment\nchecks:\n  PacemakerUnattended node3\xA0: never',
+    'bad.yml:3: replace each no-break space (U+00A0) with a plain space',
+  ],
   ['a: [1\nb: 2', /^bad.yml:\d: not valid YAML: /],
   [
     'web:\n  listen-address: [::1]:15405',
