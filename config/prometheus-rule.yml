@@ -1081,7 +1081,7 @@ spec:
             about: '{{ $labels.resource }}'
             problem: PacemakerResourceRanTwice
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} ran on several nodes at the same time'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} was found on several nodes at once'
             description: |-
               Its data can be corrupt, or can lack the writes of one node. Check the data.
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state=~'firing', cluster=%q, resource=%q}" (or $labels.cluster "") (or $labels.resource "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}

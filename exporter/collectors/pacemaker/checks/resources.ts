@@ -66,14 +66,14 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
   },
 );
 
-/** Fails for a day after a resource was active or promoted on too many nodes. */
+/** Fails for a day after Pacemaker has found a resource active or promoted on too many nodes. */
 export const PacemakerResourceRanTwice = defineCheck({
   id: 'PacemakerResourceRanTwice',
   severity: 'warning',
   forSeconds: 0,
   labels: ['resource'],
   concernsService: true,
-  summary: '{resource} ran on several nodes at the same time',
+  summary: '{resource} was found on several nodes at once',
   impact:
     'Its data can be corrupt, or can lack the writes of one node. Check the data.',
   inhibitedBy: [
