@@ -45,6 +45,11 @@ const intendedChanges: readonly IntendedChange[] = [
     path: /^(metrics\.(drbd_copy_up_to_date|corosync_exporter_(problem|alert)\{.*"warning"|corosync_health_check.*"DrbdCopyOld".*node="node1")|api\.status\.checks\[[1-3]\])/,
   },
   {
+    reason: 'An overlap is what Pacemaker has found',
+    scenario: /^pacemaker\/edited$/,
+    path: /^api\.history\.incidents\[1\]\.title$/,
+  },
+  {
     reason: 'A crash is called probable',
     scenario: /^upgrade\//,
     path: /^api\.history\.incidents\[1\]\.title$/,
