@@ -43,12 +43,15 @@ const listServices = memoizeByIdentityAndDeepEquality<
       names: [guest.id],
       parts: [{ id: guest.id, recoveryEvent: 'started', isUnavailable }],
       nodes: isGuestRequestedToRun(guest) ? [guest.node] : [],
-      pinnedNodes: status.kind === 'pinned' ? [guest.node] : undefined,
+      pinnedNodes: isPinned(status) ? [guest.node] : undefined,
       drbdResources: guest.drbdResources,
       status: toServiceStatus(guest, status),
     };
   }),
 );
+
+const isPinned = (status: GuestStatus): boolean =>
+  (status.kind === 'unreported' ? status.whileRunning : status).kind === 'pinned';
 
 function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
   const details = 'cause' in status && {
@@ -84,7 +87,12 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
         ...details,
       };
     case 'unreported':
-      return { level: 'unknown', text: 'state unknown', ...details };
+      return {
+        level: 'unknown',
+        text: 'state unknown',
+        ...details,
+        ...(isPinned(status) && { stopCommand: formatStopGuestCommand(guest.id) }),
+      };
     case 'storageLost':
       return { level: 'bad', text: 'on an inactive storage', ...details };
     case 'stopped':

@@ -257,6 +257,18 @@ test('an unknown state does not hide a local disk', () => {
   });
 });
 
+test('a pinned guest in an unknown state is announced as down', () => {
+  const files = {
+    ...status({ 'vm:100': running }, {}, { node1: { timestamp: 0 } }),
+    ...buildPinRule('vm:100', 'node1'),
+    guests: 'vm:100 node1',
+  };
+  const cluster = buildCluster({ proxmox: readState(files) });
+  expect(decideReboot(cluster, 'node1', { acceptsUnknown: true }).reason).toMatch(
+    /vm:100 will be down until it returns\.\nha-manager /,
+  );
+});
+
 test('an approval names what the failover prediction of a guest has not checked', () => {
   const proxmox = readState(status({ 'vm:100': running }));
   expect(decideReboot(buildCluster({ proxmox })).notChecked).toContainEqual(
