@@ -142,7 +142,15 @@ export function findFailoverRisk(
     mayPass,
   } = blockers.get(resource.id) ?? {};
   // The resource may well be pinned.
-  if (isCauseUnknown) return { kind: 'failoverUnknown', node, reason, command };
+  if (isCauseUnknown)
+    return (
+      findUncertainFencing(resource, node, state) ?? {
+        kind: 'failoverUnknown',
+        node,
+        reason,
+        command,
+      }
+    );
   return isIntentional
     ? { kind: 'pinned', pinnedNodes: [node], reason, command }
     : { kind: 'notReady', node, reason, command, device: fenceDevice, mayPass };

@@ -83,6 +83,7 @@ function judgeDatabases(
         ),
       // Pacemaker does not show whether a database waits for a replica at each commit.
       ...resources
+        .filter(({ drbdResource }) => drbdResource === undefined)
         .filter(
           (resource) =>
             listWorkingNodes(resource, state).filter((node) => !aliases.includes(node))
@@ -90,7 +91,7 @@ function judgeDatabases(
         )
         .map(
           ({ id }) =>
-            `${id} accepts writes without a replica (synchronous commits would hang until ${name} is back)`,
+            `${id} accepts writes without a replica (if its commits are synchronous, they hang until ${name} is back)`,
         ),
     ],
     notRejoining: resources

@@ -83,7 +83,7 @@ test.each([
   'the approval for the %s of two instances says that synchronous commits would hang',
   (_, instances) => {
     expect(ask(NOT_REJOINING, { instances }).assumptions).toEqual([
-      'db accepts writes without a replica (synchronous commits would hang until node1 is back)',
+      'db accepts writes without a replica (if its commits are synchronous, they hang until node1 is back)',
     ]);
   },
 );

@@ -76,10 +76,6 @@ test('waiting may help while the agent does not allow the promotion yet', () => 
 
 const timeout = (value: string) =>
   `<meta_attributes id="m"><nvpair id="t" name="failure-timeout" value="${value}"/></meta_attributes>`;
-const LIFETIME: Edit = [
-  '<constraints>',
-  '$&<rsc_location id="cli-ban-db"><rule id="r"><expression attribute="#date"/></rule></rsc_location>',
-];
 
 test.each<[string, Edit[], boolean]>([
   [
@@ -89,9 +85,8 @@ test.each<[string, Edit[], boolean]>([
   ],
   ['a default failure-timeout', [['</configuration>', `${timeout('60')}$&`]], false],
   ['a failure-timeout of 0', [[/<group id="db">/, `$&${timeout('0')}`]], true],
-  ['a ban with a lifetime', [LIFETIME, ban('cli-ban-db', 'node1')], false],
-  ['a ban whose lifetime is over', [LIFETIME], true],
-])('whether waiting can help follows from %s', (_, edits, permanent) => {
+  ['a failure-timeout of a day', [['</configuration>', `${timeout('24h')}$&`]], true],
+])('whether waiting ends an outage soon follows from %s', (_, edits, permanent) => {
   expect(ask(exitCode(1), ...edits)).toMatchObject({ verdict: 'harmful', permanent });
 });
 

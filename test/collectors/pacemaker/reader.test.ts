@@ -6,6 +6,7 @@ import { describeEvent } from '../../../exporter/model/event-text.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { buildCluster } from '../../support/states.ts';
+import { assess } from './assess.ts';
 import { createHelperOutput, readRecordedXml } from './situation.ts';
 
 test('a failover prediction is used only with the status that it was made for', async () => {
@@ -24,7 +25,7 @@ test('a failover prediction is used only with the status that it was made for', 
   expect((await read('2', '1')).blockedResources).toBeUndefined();
 });
 
-test('an unknown quorum without the node makes the failover unknown, and says why', async () => {
+test('an unknown quorum without the node makes the failover unknown, without an alert', async () => {
   const base = buildCluster({
     nodes: 2,
     flags: VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER,
@@ -39,11 +40,20 @@ test('an unknown quorum without the node makes the failover unknown, and says wh
     losses: '<!-- 1 -->\n',
   };
   const reader = new PacemakerStatusReader(createHelperOutput((name) => texts[name]));
+  const { state, blockedResources, failoverBlockers } = await reader.report({
+    ...base,
+    configuration,
+  });
+  const { problems } = assess(state.pacemaker.status, () => ({
+    blockedResources,
+    failoverBlockers,
+  }));
   expect(
-    (await reader.report({ ...base, configuration })).failoverBlockers,
-  ).toMatchObject([
-    { isCauseUnknown: true, cause: expect.stringContaining('would keep quorum') },
-  ]);
+    problems.find(({ check }) => check.id === 'PacemakerFailoverUnknown'),
+  ).toMatchObject({
+    cause: expect.stringContaining('would keep quorum'),
+    forSeconds: Infinity,
+  });
 });
 
 test.each([

@@ -1,7 +1,11 @@
 import type { Problem } from '../../../model/problem.ts';
+import { PacemakerResourceDown } from '../checks/services.ts';
 import { dependsOnChangingRule, isCommandLineBan } from '../lookup.ts';
-import { isNonZeroDuration } from '../parse/values.ts';
+import { isNonZeroDuration, parsePacemakerDurationSeconds } from '../parse/values.ts';
 import type { PacemakerState } from '../state.ts';
+
+/** The next step ends an outage at once, so only a short wait is an alternative. */
+const MAX_OUTAGE_WAIT_SECONDS = 600;
 
 /**
  * Withdraws "Waiting will not help" from the harms that a reboot would do, while a failure or a
@@ -11,21 +15,34 @@ export function allowForExpiry(
   state: PacemakerState,
   problems: Iterable<Problem>,
 ): Iterable<Problem> {
-  if (!hasExpiringFailure(state) && !hasExpiringBan(state)) return problems;
+  const failureSeconds = findShortestFailureTimeout(state);
+  if (failureSeconds === Infinity && !hasExpiringBan(state)) return problems;
+  const mayPass = ({ check }: Problem): boolean =>
+    check.id === PacemakerResourceDown.stopped.id
+      ? failureSeconds <= MAX_OUTAGE_WAIT_SECONDS
+      : check.rebootRefusal?.kind === 'harmful';
   return Array.from(problems, (problem) =>
-    problem.check.rebootRefusal?.kind === 'harmful'
+    mayPass(problem)
       ? { ...problem, rebootRefusal: { ...problem.rebootRefusal, permanent: false } }
       : problem,
   );
 }
 
-const hasExpiringFailure = ({ failures, source }: PacemakerState): boolean =>
-  failures.some(({ resource }) =>
-    isNonZeroDuration(
+/** Returns the seconds after which the first failure expires, at the latest. Infinity if none does. */
+function findShortestFailureTimeout({ failures, source }: PacemakerState): number {
+  let shortest = Infinity;
+  for (const { resource } of failures) {
+    const value =
       source?.cib.findMetaAttribute(resource, 'failure-timeout')[0]?.value ??
-        source?.cib.resourceDefaults.get('failure-timeout'),
-    ),
-  );
+      source?.cib.resourceDefaults.get('failure-timeout');
+    if (isNonZeroDuration(value))
+      shortest = Math.min(
+        shortest,
+        parsePacemakerDurationSeconds(value) ?? Number.MAX_VALUE,
+      );
+  }
+  return shortest;
+}
 
 /** Whether `crm_resource --lifetime` has created a ban that is still in effect. */
 const hasExpiringBan = (state: PacemakerState): boolean =>

@@ -92,13 +92,16 @@ function findServiceProblem(
     case 'failoverUnknown':
     case 'stoppedForUnknownReason':
       // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
-      // that has failed.
+      // that has failed. Unknown votes are no fault, as in CorosyncQuorumMarginUnknown.
       return createProblem(
         checks.PacemakerFailoverUnknown,
         { resource },
         {
           ...details,
-          forSeconds: status.lacksPeerReport ? Infinity : undefined,
+          forSeconds:
+            status.lacksPeerReport || command === SHOW_VOTES_COMMAND
+              ? Infinity
+              : undefined,
           rebootRefusal: status.rebootNextStep
             ? { permanent: true, nextStep: status.rebootNextStep }
             : undefined,
