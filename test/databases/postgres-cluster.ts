@@ -62,13 +62,8 @@ export class PostgresCluster extends DatabaseCluster {
   }
 
   override crash(nodeid: number): void {
-    const server = this.#getServer(nodeid);
-    const pids = server.listProcesses();
-    for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
-      for (const pid of pids) sendSignal(pid, signal);
-    void pollUntil(() => server.role === undefined, 5_000).then(() =>
-      this.#crashedNodes.add(nodeid),
-    );
+    this.#getServer(nodeid).crash();
+    this.#crashedNodes.add(nodeid);
   }
 
   /** Lets a replica connect as a user that does not exist, until `repairReplication`. */

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Lab } from '../lab/lab.ts';
 import { getLinkAddress, MANAGEMENT_LINK } from '../lab/network.ts';
@@ -36,6 +36,9 @@ wal_retrieve_retry_interval = 1s
 logging_collector = on
 log_directory = '/run/pg/log'
 include 'node.conf'`;
+
+/** Above the highest process ID that Linux assigns. */
+const UNUSED_PID = 2 ** 22 + 1;
 
 const AS_POSTGRES =
   'setpriv --reuid=postgres --regid=postgres --init-groups env HOME=/run/pg';
@@ -99,6 +102,19 @@ export class PostgresServer {
     return [this.#pid, ...children.split(' ').filter(Boolean).map(Number)].filter(
       (pid) => title.test(readProcFile(`/proc/${pid}/cmdline`)),
     );
+  }
+
+  /** Kills the server, and leaves a stale PID file. */
+  crash(): void {
+    const pids = this.listProcesses();
+    if (pids.length === 0) return;
+    for (const pid of pids) sendSignal(pid, 'SIGSTOP');
+    // PAF takes a process that init has not yet reaped for a hanging server, and has the node fenced.
+    writeFileSync(
+      this.#getPath('postmaster.pid'),
+      [UNUSED_PID, ...this.#readPidFile().slice(1)].join('\n'),
+    );
+    for (const pid of pids) sendSignal(pid, 'SIGKILL');
   }
 
   /** A killed server leaves a System V segment behind, which belongs to no lab. */
