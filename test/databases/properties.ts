@@ -66,6 +66,8 @@ export class PropertyChecker {
   #state = '';
   #stateSince = 0;
   #lastServedAt = 0;
+  /** The same, without a primary that was too brief to appear in a status. */
+  #lastVisiblyServedAt = 0;
   #lastFailureAt = -Infinity;
 
   constructor(cluster: DatabaseCluster) {
@@ -115,6 +117,8 @@ export class PropertyChecker {
     if (state !== this.#state) this.#stateSince = Date.now();
     this.#state = state;
     if (servingNodes.length > 0) this.#lastServedAt = Date.now();
+    if (servingNodes.length > 0 && Date.now() - this.#stateSince > SETTLE_MS)
+      this.#lastVisiblyServedAt = Date.now();
     if (instances.some(({ hasFailed }) => hasFailed)) this.#lastFailureAt = Date.now();
   }
 
@@ -196,7 +200,7 @@ export class PropertyChecker {
 
   #findDisagreement(reports: readonly Report[]): string[] {
     const mayCountOldFailure = (report: Report): boolean =>
-      report.startedAt > this.#lastServedAt &&
+      report.startedAt > this.#lastVisiblyServedAt &&
       this.#lastServedAt - this.#lastFailureAt < AMBIGUOUS_FAILURE_MS &&
       hasCheck(report, 'PacemakerResourceDown');
     const results = reports
