@@ -6,6 +6,7 @@ export const SETTLE_MS = 15_000;
 /** During an outage, a new exporter can count a failure that is this much older. */
 const AMBIGUOUS_FAILURE_MS = 300_000;
 
+const PENDING_CAUSE = 'a Pacemaker transition may still be in progress';
 const OUTAGE_CHECKS = ['PacemakerResourceDown', 'PacemakerResourceStarting'];
 const DATABASE_CHECKS = [...OUTAGE_CHECKS, 'PacemakerCloneDegraded'];
 const CAUSE_CHECKS = [...NO_STABLE_QUORUM_INHIBITORS, 'PacemakerNodeUnclean'];
@@ -203,8 +204,11 @@ export class PropertyChecker {
       report.startedAt > this.#lastVisiblyServedAt &&
       this.#lastServedAt - this.#lastFailureAt < AMBIGUOUS_FAILURE_MS &&
       hasCheck(report, 'PacemakerResourceDown');
+    // Only the simulation tells whether Pacemaker will start a stopped database.
+    const awaitsCause = ({ isSimulating, checks }: Report): boolean =>
+      isSimulating && checks.some(({ cause }) => cause === PENDING_CAUSE);
     const results = reports
-      .filter((report) => !mayCountOldFailure(report))
+      .filter((report) => !mayCountOldFailure(report) && !awaitsCause(report))
       .map(({ checks }) =>
         checks
           .filter(
