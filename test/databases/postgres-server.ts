@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Lab } from '../lab/lab.ts';
 import { getLinkAddress, MANAGEMENT_LINK } from '../lab/network.ts';
@@ -109,7 +109,8 @@ export class PostgresServer {
     const pids = this.listProcesses();
     if (pids.length === 0) return;
     for (const pid of pids) sendSignal(pid, 'SIGSTOP');
-    // PAF takes a process that init has not yet reaped for a hanging server, and has the node fenced.
+    // Until init has reaped the process, both lock files would prevent a restart, and cause a fencing.
+    rmSync(join(this.#lab.node(this.#nodeid).runDir, 'postgresql/.s.PGSQL.5432.lock'));
     writeFileSync(
       this.#getPath('postmaster.pid'),
       [UNUSED_PID, ...this.#readPidFile().slice(1)].join('\n'),
