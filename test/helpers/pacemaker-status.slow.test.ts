@@ -25,6 +25,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 // These tests run the built pacemaker-status with fake Pacemaker tools that print files.
 // A tool fails once if the file TOOL.fails is empty, and always if that has any content.
+// A query of the CIB's version never fails, so that it does not use up a failure.
 // It sends one SIGTERM to its parent if the pattern in TOOL.signals matches that PID.
 const fakeTools = {
   // Like crm_mon 3.0.2, it rejects --pid-file. It reports when it starts, and after each
@@ -72,7 +73,7 @@ let helper: ChildProcess;
 beforeAll(() => {
   for (const name of ['bin', 'output']) mkdirSync(join(tempDir, name));
   for (const [name, text] of Object.entries(fakeTools)) {
-    const fail = `[ ! -e ${name}.fails ] || { [ -s ${name}.fails ] || rm ${name}.fails; printf 'Refused\\n<nvpair value="SECRET"/>' >&2; exit 124; }`;
+    const fail = `[[ ! -e ${name}.fails || $* == *--no-children* ]] || { [ -s ${name}.fails ] || rm ${name}.fails; printf 'Refused\\n<nvpair value="SECRET"/>' >&2; exit 124; }`;
     const signal = `[[ ! -e ${name}.signals || $PPID != $(<${name}.signals) ]] || { kill $PPID; rm ${name}.signals; sleep 0.5; }`;
     const script = `#!/bin/bash\ncd ${tempDir}\n${fail}\n${signal}\n${text}\n`;
     writeFileSync(join(tempDir, 'bin', name), script, { mode: 0o755 });
