@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { COMMAND_NAMES } from '../../exporter/cli/commands.ts';
 import type { StatusJsonV1 } from '../../exporter/http/api/status-v1.ts';
 import { Alertmanager } from '../lab/alertmanager.ts';
@@ -226,7 +226,11 @@ async function collectOutputs(): Promise<Map<string, string>> {
   await runOnNode1(`${getProgram()} may-reboot --release`);
   await request('/api/v1/reboot-check?node=node1', 2);
   outputs.set('errors about web.yml', await mistypeWebConfig());
-  outputs.set('bug report', await createBugReport());
+  // A report lacks the causes while the helper is simulating.
+  outputs.set(
+    'bug report',
+    await vi.waitFor(createBugReport, { timeout: 120_000, interval: 2_000 }),
+  );
   expect(peerMessages).not.toEqual([]);
   return outputs.set('log', readLog()).set('peer messages', peerMessages.join('\n'));
 }
@@ -287,6 +291,8 @@ test.each(['pacemaker.attributes: ^login$', 'ha-cluster-metrics: true'])(
 test('with pacemaker.exit-reasons, only the exit reason appears, and not in the bug report', async () => {
   await useSettings('pacemaker.exit-reasons: true');
   await repeatFailure();
+  // Events are sent to the peers with a delay.
+  await expect.poll(() => peerMessages.join('\n')).toContain(MARKERS.exitReason);
   const { exitReason, ...others } = await searchEverywhere();
   expect(others).toEqual({});
   expect(exitReason).toEqual(
