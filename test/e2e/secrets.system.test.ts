@@ -75,6 +75,7 @@ let webConfigFile: string;
 const exporters = new Map<number, Exporter>();
 /** What the exporter on node1 has sent to its peer since it started. */
 const peerMessages: string[] = [];
+let hasAnyNodeSentExitReason = false;
 
 beforeAll(async () => {
   lab = await Lab.up({
@@ -95,6 +96,7 @@ beforeAll(async () => {
   ]);
   createInterface(listener.stdout as Readable).on('line', (line) => {
     if (line.startsWith('1 ')) peerMessages.push(line);
+    hasAnyNodeSentExitReason ||= line.includes(MARKERS.exitReason);
   });
   alertmanager = new Alertmanager(lab);
   prometheus = new Prometheus(lab, { interval: '5s' });
@@ -289,10 +291,12 @@ test.each(['pacemaker.attributes: ^login$', 'ha-cluster-metrics: true'])(
 );
 
 test('with pacemaker.exit-reasons, only the exit reason appears, and not in the bug report', async () => {
+  expect(hasAnyNodeSentExitReason).toBe(false);
+  // Both nodes record a failure, and either can be the one that sends it.
+  await restartExporter(2, 'pacemaker.exit-reasons: true');
   await useSettings('pacemaker.exit-reasons: true');
   await repeatFailure();
-  // Events are sent to the peers with a delay.
-  await expect.poll(() => peerMessages.join('\n')).toContain(MARKERS.exitReason);
+  await expect.poll(() => hasAnyNodeSentExitReason).toBe(true);
   const { exitReason, ...others } = await searchEverywhere();
   expect(others).toEqual({});
   expect(exitReason).toEqual(
@@ -302,7 +306,6 @@ test('with pacemaker.exit-reasons, only the exit reason appears, and not in the 
       '/api/v1/history',
       'status',
       'log',
-      'peer messages',
       'file story',
     ]),
   );
