@@ -51,6 +51,8 @@ class CrmMonStream:
         self.can_select_sections = b'--exclude' in usage
         # Pacemaker 3.0.2 no longer has this option.
         self.pid_file_options = ['--pid-file', 'pid'] if b'--pid-file' in usage else []
+        # Before 2.1.0, crm_mon always exits after one report.
+        self.reports_changes = b'Pacemaker 2.0.' not in run_tool('crm_mon', '--version')
         self.process: Optional['subprocess.Popen[bytes]'] = None
         self.pipe = -1
         self.partial_report = bytearray()
@@ -73,7 +75,8 @@ class CrmMonStream:
         command = ['crm_mon', '--daemonize', *self.pid_file_options, '--interval=1', '--inactive', '--fence-history=2']
         if self.can_select_sections:
             command += ['--exclude=all', f'--include={sections}']
-        self.cib_version, self.may_have_missed_change = query_cib_version(), False
+        self.cib_version = query_cib_version() if self.reports_changes else []
+        self.may_have_missed_change = False
         self.pipe, write_end = os.pipe()
         self.process = subprocess.Popen(
             [*command, '--output-as=xml', f'--output-to=/dev/fd/{write_end}'],
@@ -129,7 +132,6 @@ class CrmMonStream:
         """
         chunk = os.read(self.pipe, 1 << 20)
         if not chunk:
-            # Before 2.1.0, crm_mon always exits after one report.
             self.stop()
             self.restart_at = self.started_at + RETRY_SECONDS
             if self.has_reported:
@@ -148,7 +150,7 @@ class CrmMonStream:
         reports = [bytes(body) + END_OF_REPORT for body in bodies if b'<node ' in body]
         if not reports:
             return None
-        if not self.has_reported:
+        if self.reports_changes and not self.has_reported:
             before, self.cib_version = self.cib_version, query_cib_version()
             self.may_have_missed_change = before != self.cib_version
         self.has_reported = True

@@ -32,6 +32,7 @@ const fakeTools = {
   // change unless the file "late" exists. It runs the file "race" between its read and its first report.
   crm_mon: `case "$*" in
     *--help-all*) echo --exclude; exit ;;
+    --version) cat version; exit ;;
     *--pid-file*) exit 1 ;;
     *--daemonize*) ;;
     *) cat status.xml; exit ;;
@@ -46,7 +47,7 @@ const fakeTools = {
     cat status.xml >"\${to##*--output-to=}"
   done`,
   cibadmin:
-    '[[ $* != *--no-children* || ! -e cib ]] || exec cat cib; cat configuration.xml',
+    'echo "$*" >>queries; [[ $* != *--no-children* || ! -e cib ]] || exec cat cib; cat configuration.xml',
   crm_node: 'echo node1',
   crm_simulate: `echo '<transition_graph transition_id="0"/>'`,
 };
@@ -103,6 +104,7 @@ const stopHelper = async () => {
 beforeEach(async () => {
   write('configuration.xml', '<configuration>\n</configuration>\n');
   write('status.xml', status);
+  write('version', 'Pacemaker 3.0.2');
   for (const name of ['written', 'starts', 'cib', 'output/status.xml'])
     rmSync(join(tempDir, name), { force: true });
   controller = spawn('pacemaker-controld', ['-c', 'while sleep 0.1; do :; done'], {
@@ -351,6 +353,24 @@ test('restarts a crm_mon that has missed a change during its start, and only tha
   await expect.poll(confirmedAt, PATIENTLY).toBeGreaterThan(Date.now() + 1_000);
   expect(countStarts()).toBe(before + 2);
 });
+
+test.each([
+  ['2.0.5', 0],
+  ['2.1.0', 2],
+])(
+  'with Pacemaker %s, a start of crm_mon costs %i queries of the version',
+  async (version, count) => {
+    await stopHelper();
+    write('version', `Pacemaker ${version}`);
+    write('queries', '');
+    write('status.xml', laterStatus);
+    rmSync(join(tempDir, 'written'), { force: true });
+    helper = startHelper();
+    await expect.poll(() => read('status.xml'), PATIENTLY).toContain('later');
+    const queries = readFileSync(join(tempDir, 'queries'), 'utf8');
+    expect(queries.match(/--no-children/g) ?? []).toHaveLength(count);
+  },
+);
 
 test('finishes its current step before a signal ends it', async () => {
   await expect.poll(hasPrediction, PATIENTLY).toBe(true);
