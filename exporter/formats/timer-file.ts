@@ -5,7 +5,7 @@ import { isString } from '../util/validate.ts';
 
 /** A problem and the time since it first failed. */
 export interface ProblemWithDuration {
-  readonly problem: Problem;
+  readonly problem: Pick<Problem, 'check' | 'labels' | 'forSeconds'>;
   readonly activeSeconds: number;
 }
 

@@ -1,5 +1,7 @@
 import { readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { CorosyncNetworkTrouble } from '../collectors/links/checks.ts';
+import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/links/quality/estimator.ts';
 import {
   type ProblemWithDuration,
   parseAlertTimerFile,
@@ -84,7 +86,7 @@ export class AlertTimerStore {
     if (this.#isWriting) return;
     if (getSeconds() < this.#nextSaveAt && !this.#isFileMisleading) return;
     this.#isFileMisleading = false;
-    const active = listActive();
+    const active = [...listActive(), ...this.#listUnmeasuredFaults()];
     // Running timers change with every write, and need a recent file to be restored. The age
     // of an empty file does not matter.
     if (active.length === 0 && this.#isFileEmpty) return;
@@ -99,6 +101,20 @@ export class AlertTimerStore {
         this.#isWriting = false;
         this.#nextSaveAt = getSeconds() + SAVE_INTERVAL_SECONDS;
       });
+  }
+
+  /**
+   * Passes an unstable link on to the next exporter until this one has measured it for long enough.
+   * The timer is too young to be restored, so it raises no alert.
+   */
+  #listUnmeasuredFaults(): readonly ProblemWithDuration[] {
+    const check = CorosyncNetworkTrouble.pair;
+    const isUnmeasured =
+      this.savedCheckIds.has(check.id) &&
+      getSeconds() - this.#loadedAt < LOSS_RATIO_LOOKBACK_SECONDS;
+    return isUnmeasured
+      ? [{ problem: { check, labels: {}, forSeconds: Infinity }, activeSeconds: 0 }]
+      : [];
   }
 }
 
