@@ -85,6 +85,7 @@ interface WireFailoverBlocker {
   readonly device?: string | undefined;
   readonly isMeant?: boolean | undefined;
   readonly isCauseUnknown?: boolean | undefined;
+  readonly isQuorumUnknown?: boolean | undefined;
   readonly mayPass?: boolean | undefined;
 }
 
@@ -225,6 +226,7 @@ const toWireBlocker = (blocker: FailoverBlocker): WireFailoverBlocker => ({
   device: blocker.fenceDevice,
   isMeant: blocker.isIntentional,
   isCauseUnknown: blocker.isCauseUnknown,
+  isQuorumUnknown: blocker.isQuorumUnknown,
   mayPass: blocker.mayPass,
 });
 
@@ -239,6 +241,7 @@ const fromWireBlocker = (blocker: WireFailoverBlocker): FailoverBlocker => ({
   fenceDevice: isString(blocker.device) ? blocker.device : undefined,
   isIntentional: isBoolean(blocker.isMeant) ? blocker.isMeant : undefined,
   isCauseUnknown: blocker.isCauseUnknown === true || undefined,
+  isQuorumUnknown: blocker.isQuorumUnknown === true || undefined,
   mayPass: blocker.mayPass === true || undefined,
 });
 

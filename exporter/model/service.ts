@@ -108,8 +108,10 @@ export interface FailoverBlocker {
   readonly fenceDevice?: string | undefined;
   /** The operator has pinned the resources to this node on purpose. */
   readonly isIntentional?: boolean | undefined;
-  /** The search for the cause has timed out, so it is unknown whether they are pinned. */
+  /** The obstacle is uncertain: the search for its cause has timed out, or the votes are unknown. */
   readonly isCauseUnknown?: boolean | undefined;
+  /** The only doubt is whether the other nodes would keep quorum. */
+  readonly isQuorumUnknown?: boolean | undefined;
   /** The cause can end without the operator, as when a replica catches up. */
   readonly mayPass?: boolean | undefined;
 }

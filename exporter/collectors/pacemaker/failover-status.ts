@@ -139,6 +139,7 @@ export function findFailoverRisk(
     fenceDevice,
     isIntentional,
     isCauseUnknown,
+    isQuorumUnknown,
     mayPass,
   } = blockers.get(resource.id) ?? {};
   // The resource may well be pinned.
@@ -149,6 +150,7 @@ export function findFailoverRisk(
         node,
         reason,
         command,
+        isQuorumUnknown,
       }
     );
   return isIntentional

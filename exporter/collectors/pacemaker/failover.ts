@@ -109,6 +109,7 @@ export function findFailoverBlockers(
       isIntentional: (isPinningConstraint(cause) && !cause.device) || undefined,
       isCauseUnknown:
         cause === doubt || (cause.kind === 'timeout' && !cause.device) || undefined,
+      isQuorumUnknown: cause === doubt || undefined,
       mayPass: !needsOperator(cause) || undefined,
     });
   }

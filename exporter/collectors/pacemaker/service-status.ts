@@ -81,6 +81,8 @@ export interface PacemakerServiceStatus {
   readonly mayPass?: boolean | undefined;
   /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
   readonly lacksPeerReport?: boolean;
+  /** For the kind `failoverUnknown`: the only doubt is whether the other nodes would keep quorum. */
+  readonly isQuorumUnknown?: boolean | undefined;
   /** For the kind `failoverUnknown`, if waiting does not help: what makes a reboot possible. */
   readonly rebootNextStep?: string;
 }

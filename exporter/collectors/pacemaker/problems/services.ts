@@ -99,9 +99,7 @@ function findServiceProblem(
         {
           ...details,
           forSeconds:
-            status.lacksPeerReport || command === SHOW_VOTES_COMMAND
-              ? Infinity
-              : undefined,
+            status.lacksPeerReport || status.isQuorumUnknown ? Infinity : undefined,
           rebootRefusal: status.rebootNextStep
             ? { permanent: true, nextStep: status.rebootNextStep }
             : undefined,
