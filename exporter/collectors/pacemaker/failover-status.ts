@@ -47,6 +47,7 @@ export function determineFailoverStatus(
   );
   const risk =
     risks.find(({ kind }) => kind === 'notReady' || kind === 'pinned') ??
+    risks.find((each) => each.kind === 'failoverUnknown' && !each.isQuorumUnknown) ??
     risks.find(({ kind }) => kind === 'failoverUnknown');
   if (risk?.kind === 'pinned') {
     const pinnedNodes = new Set(risks.flatMap((each) => each.pinnedNodes ?? []));

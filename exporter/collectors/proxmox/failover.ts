@@ -66,6 +66,7 @@ const UNKNOWN_QUORUM: GuestRecoveryBlocker = {
   kind: 'unknown',
   cause: 'the vote counts do not show whether the remaining nodes would keep quorum',
   command: SHOW_VOTES_COMMAND,
+  isQuorumUnknown: true,
 };
 
 const simulateEachNode = memoizeByIdentityAndDeepEquality(
@@ -104,9 +105,14 @@ const applyPeerReports = memoizeByIdentityAndDeepEquality(
       Array.from(reportedNotReady, ([node, ids]) => [node, ids && new Set(ids)]),
     );
     for (const guest of input.guests) {
-      const isReady = blockers.has(guest.id) && blockers.get(guest.id) === undefined;
-      if (isReady && guest.restrictions.some((each) => each.usesReplication))
-        blockers.set(guest.id, checkReplication(guest, reports.get(guest.node)));
+      const blocker = blockers.get(guest.id);
+      const mayBeReady =
+        blockers.has(guest.id) && (!blocker || blocker.isQuorumUnknown);
+      if (mayBeReady && guest.restrictions.some((each) => each.usesReplication))
+        blockers.set(
+          guest.id,
+          checkReplication(guest, reports.get(guest.node)) ?? blocker,
+        );
     }
     return { input, blockers };
   },

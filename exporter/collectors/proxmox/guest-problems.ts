@@ -37,10 +37,11 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
       });
     case 'unknown':
       // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
-      // that has failed.
+      // that has failed. Unknown votes are no fault, as in CorosyncQuorumMarginUnknown.
       return createProblem(checks.ProxmoxFailoverUnknown, labels, {
         ...details,
-        forSeconds: status.lacksPeerReport ? Infinity : undefined,
+        forSeconds:
+          status.lacksPeerReport || status.isQuorumUnknown ? Infinity : undefined,
       });
     case 'unreported':
       // The operator can accept what is unknown, so it must not hide a known obstacle.

@@ -163,6 +163,8 @@ export interface GuestRecoveryBlocker extends CauseAndSuggestedCommand {
   readonly kind?: 'pinned' | 'unknown';
   /** For the kind `unknown`: the cause is that no exporter reports from the guest's node. */
   readonly lacksPeerReport?: boolean;
+  /** For the kind `unknown`: the only doubt is whether the other nodes would keep quorum. */
+  readonly isQuorumUnknown?: boolean;
   /** The cause is in the configuration, so it does not pass by itself. */
   readonly isPermanent?: boolean;
   readonly followsFromQuorumLoss?: boolean;

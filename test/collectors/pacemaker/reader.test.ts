@@ -25,7 +25,10 @@ test('a failover prediction is used only with the status that it was made for', 
   expect((await read('2', '1')).blockedResources).toBeUndefined();
 });
 
-test('an unknown quorum without the node makes the failover unknown, without an alert', async () => {
+test.each([
+  ['raises no alert', '', 'would keep quorum', Infinity],
+  ['hides no other doubt', '<reason resource="nginx" kind="timeout"/>', 'time', 3600],
+])('an unknown quorum without the node %s', async (_, reasons, cause, forSeconds) => {
   const base = buildCluster({
     nodes: 2,
     flags: VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER,
@@ -37,7 +40,7 @@ test('an unknown quorum without the node makes the failover unknown, without an 
   };
   const texts = {
     status: `${readRecordedXml('healthy-status')}<!-- 1 -->\n`,
-    losses: '<!-- 1 -->\n',
+    losses: `${reasons}<!-- 1 -->\n`,
   };
   const reader = new PacemakerStatusReader(createHelperOutput((name) => texts[name]));
   const { state, blockedResources, failoverBlockers } = await reader.report({
@@ -51,8 +54,8 @@ test('an unknown quorum without the node makes the failover unknown, without an 
   expect(
     problems.find(({ check }) => check.id === 'PacemakerFailoverUnknown'),
   ).toMatchObject({
-    cause: expect.stringContaining('would keep quorum'),
-    forSeconds: Infinity,
+    cause: expect.stringContaining(cause),
+    forSeconds,
   });
 });
 

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { predictGuestFailovers } from '../../../exporter/collectors/proxmox/failover.ts';
+import { findGuestProblems } from '../../../exporter/collectors/proxmox/guest-problems.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
@@ -9,7 +10,9 @@ import {
   type Files,
   file,
   formatHelperOutput,
+  readState,
   seconds,
+  started,
   status,
   THREE_GUESTS,
 } from './pve.ts';
@@ -39,3 +42,24 @@ test('the prediction is reused while only timestamps change, and follows other c
   const failed = { ...THREE_GUESTS, 'vm:100': { node: 'node1', state: 'error' } };
   expect(findCause(status(failed))).toMatch('state error');
 });
+
+test.each([
+  [[], { check: { id: 'ProxmoxFailoverUnknown' }, forSeconds: Infinity }],
+  [['vm:100'], { check: { id: 'ProxmoxFailoverNotReady' } }],
+])(
+  'unknown votes raise no alert, and hide no outdated replica of %j',
+  (ids, problem) => {
+    const state = readState({
+      ...status({ 'vm:100': started('node2') }),
+      'storage.cfg': 'zfspool: tank\n',
+      'replication.cfg':
+        'local: 100-0\n\ttarget node1\n\nlocal: 100-1\n\ttarget node3\n',
+      '100.conf': 'scsi0: tank:',
+    });
+    const prediction = predictGuestFailovers(state, {
+      keepsQuorumWithout: new Map(),
+      reportedNotReady: new Map([['node2', ids]]),
+    });
+    expect(findGuestProblems(prediction)).toMatchObject([problem]);
+  },
+);
