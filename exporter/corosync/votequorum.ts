@@ -37,8 +37,12 @@ export function keepsQuorumWithoutNode(
   // A failure never changes the votes that quorum needs: last_man_standing lowers them
   // only later, and allow_downscale only after a clean shutdown.
   if (remaining >= votes.quorum) return true;
-  // Votequorum does not report which node the quorum device prefers.
-  if (hasVotequorumFlag(votes, QDEVICE_MASTER_WINS)) return undefined;
+  // Votequorum does not report which node the quorum device prefers. Without its server, it prefers none.
+  if (
+    hasVotequorumFlag(votes, QDEVICE_MASTER_WINS) &&
+    !isQnetdHostedOnNode(state, nodeId)
+  )
+    return undefined;
   const isHalf = remaining === Math.floor(votes.nodeExpectedVotes / 2);
   if (!isHalf || !hasVotequorumFlag(votes, AUTO_TIE_BREAKER)) return false;
   if (configuration?.autoTieBreakerNode === undefined) return undefined;

@@ -154,6 +154,14 @@ test('with master_wins, it is unknown whether a minority keeps quorum', () => {
   expect(predictQuorum({ nodes: [2, 1], flags })).toEqual([undefined, true]);
 });
 
+test('master_wins does not help if the server of the quorum device fails with the node', () => {
+  const flags =
+    Flag.VOTEQUORUM_INFO_QDEVICE_MASTER_WINS | Flag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  const state = buildCluster({ nodes: 2, flags, device: 1 });
+  const configuration = { ...state.configuration, qnetdHost: 'node2' };
+  expect(keepsQuorumWithoutNode({ ...state, configuration }, 2)).toBe(false);
+});
+
 test('the local node counts with the votes that were set by hand', () => {
   const state = buildCluster({ nodes: 3, total: 5, needed: 3 });
   const votes = state.votes && { ...state.votes, nodeVotes: 3 };

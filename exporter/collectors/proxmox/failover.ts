@@ -111,7 +111,7 @@ const applyPeerReports = memoizeByIdentityAndDeepEquality(
       if (mayBeReady && guest.restrictions.some((each) => each.usesReplication))
         blockers.set(
           guest.id,
-          checkReplication(guest, reports.get(guest.node)) ?? blocker,
+          checkReplication(guest, reports.get(guest.node), blocker),
         );
     }
     return { input, blockers };
@@ -121,14 +121,19 @@ const applyPeerReports = memoizeByIdentityAndDeepEquality(
 function checkReplication(
   { id, node }: HaGuest,
   blockedGuests: ReadonlySet<string> | undefined,
+  quorumDoubt: GuestRecoveryBlocker | undefined,
 ): GuestRecoveryBlocker | undefined {
   const command = formatReplicationStatusCommand(node);
   if (blockedGuests === undefined) {
     const cause = `only ${node} knows whether replication works, and no exporter reports from there`;
     return { kind: 'unknown', cause, command, lacksPeerReport: true };
   }
-  if (!blockedGuests.has(id)) return undefined;
-  return { cause: `${node} reports a missing or outdated replica`, command };
+  if (!blockedGuests.has(id)) return quorumDoubt;
+  // The report has no cause, and the node may know its own votes.
+  const cause = quorumDoubt
+    ? `${node} reports an outdated replica, or that quorum needs its vote`
+    : `${node} reports a missing or outdated replica`;
+  return { cause, command };
 }
 
 const listReadiness = memoizeByIdentityAndDeepEquality(

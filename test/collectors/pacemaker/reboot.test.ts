@@ -103,6 +103,19 @@ test('a pinned resource may stop only if the approval names it', () => {
   ]);
 });
 
+test('unknown votes do not hide that a pinned resource would stop', () => {
+  const failoverBlockers = [
+    { ...blocker, isCauseUnknown: true, isQuorumUnknown: true },
+  ];
+  expect(
+    listRefusals(
+      renderProof('<pinned resource="vm"/>'),
+      {},
+      { ...noCapacity, failoverBlockers },
+    ),
+  ).toContain('PacemakerRebootWouldStopResource vm node1');
+});
+
 /** Returns the answer of node1's exporter. The group `web` runs on node1, and could fail over. */
 function decide(
   reasonsXml: string,

@@ -45,7 +45,13 @@ test('the prediction is reused while only timestamps change, and follows other c
 
 test.each([
   [[], { check: { id: 'ProxmoxFailoverUnknown' }, forSeconds: Infinity }],
-  [['vm:100'], { check: { id: 'ProxmoxFailoverNotReady' } }],
+  [
+    ['vm:100'],
+    {
+      check: { id: 'ProxmoxFailoverNotReady' },
+      cause: 'node2 reports an outdated replica, or that quorum needs its vote',
+    },
+  ],
 ])(
   'unknown votes raise no alert, and hide no outdated replica of %j',
   (ids, problem) => {

@@ -114,7 +114,8 @@ export function* findRebootProblems(
     // The operator has accepted this outage, and the approval names the service.
     const isAccepted = service?.status.pinnedNodes?.includes(node);
     // Without a failover prediction, the service may be pinned. Its own problem refuses.
-    const mayBeAccepted = refusedServices.has(service?.name);
+    const mayBeAccepted =
+      refusedServices.has(service?.name) && !service?.status.isQuorumUnknown;
     if (risk.kind === 'pinned' && (isAccepted || mayBeAccepted)) continue;
     covered.add(risk.resource);
     yield reportRisk(risk, node, state);
