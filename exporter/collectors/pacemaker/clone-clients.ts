@@ -1,16 +1,21 @@
 import { formatList } from '../../util/text.ts';
+import type { ResourceObstacle } from './causes.ts';
 import {
   findLastFailure,
   findResourceById,
+  isAmongFailures,
+  listFailures,
   listResourcesColocatedWith,
   listResourcesOrderedAfter,
 } from './lookup.ts';
 import {
+  createFailureObstacle,
   findWhyResourceIsDown,
   hasCurrentFailure,
   isCloned,
   isWantedButNotServing,
   listFailedNodes,
+  listInstanceFailures,
   listInstancesServingClients,
 } from './resource-status.ts';
 import type { PacemakerResource, PacemakerState } from './state.ts';
@@ -37,11 +42,60 @@ export function findCrashLoops(state: PacemakerState, nowMs: number): CrashLoops
   return loops;
 }
 
+/** A failed instance of a clone that affects the clients, although an instance runs on another node. */
+interface HarmfulFailure {
+  readonly failure: ResourceObstacle | undefined;
+  /** Why it affects them, as a clause. */
+  readonly effect: string;
+}
+
+/** Finds a failure that affects the clients. Undefined if the clone serves its clients. */
+export function findHarmfulFailure(
+  clone: PacemakerResource,
+  state: PacemakerState,
+  crashLoops: CrashLoops,
+): HarmfulFailure | undefined {
+  const effect = findWhyClientsAreAffected(clone, state, crashLoops);
+  return effect === undefined
+    ? findStrandingStop(clone, state)
+    : { failure: listInstanceFailures(clone, state)[0], effect };
+}
+
+const describeStranded = ({ id }: PacemakerResource): string =>
+  `${id} is colocated with the failed instance`;
+
 /**
- * Says why a failed instance of a clone affects the clients, although an instance runs on another
- * node. The result is a clause, or undefined if the clone serves its clients.
+ * Finds an instance that was stopped after a failure, below a resource that cannot run without it.
+ * crm_mon does not show it as failed, and its start can wait for any slow operation.
  */
-export function findWhyClientsAreAffected(
+function findStrandingStop(
+  clone: PacemakerResource,
+  state: PacemakerState,
+): HarmfulFailure | undefined {
+  const recovered = clone.pastFailures?.filter(({ stage }) => stage === 'recovered');
+  for (const failure of listFailures(state, clone.id)) {
+    const { node } = failure;
+    if (clone.active.some((each) => each.node === node)) continue;
+    if (isAmongFailures(failure, recovered)) continue;
+    const stranded = listResourcesColocatedWith(state, clone.id).find(
+      (each) =>
+        isTiedToNodes(each, [node]) &&
+        each.dependencies.some(
+          ({ resource, colocated, byAttribute }) =>
+            resource === clone.id && colocated && !byAttribute,
+        ),
+    );
+    if (stranded)
+      return {
+        failure: createFailureObstacle(state, clone.id, node),
+        effect: describeStranded(stranded),
+      };
+  }
+  return undefined;
+}
+
+/** Says why an instance that crm_mon shows as failed affects the clients. */
+function findWhyClientsAreAffected(
   clone: PacemakerResource,
   state: PacemakerState,
   crashLoops: CrashLoops,
@@ -60,7 +114,7 @@ export function findWhyClientsAreAffected(
 
   const colocated = listResourcesColocatedWith(state, clone.id);
   const stranded = colocated.find((each) => isTiedToNodes(each, failedNodes));
-  if (stranded) return `${stranded.id} is colocated with the failed instance`;
+  if (stranded) return describeStranded(stranded);
 
   const mandatory = colocated.filter(({ dependencies }) =>
     dependencies.some(({ resource }) => resource === clone.id),

@@ -3,7 +3,7 @@ import {
   isCausedByMaintenance,
   type ResourceObstacle,
 } from './causes.ts';
-import { type CrashLoops, findWhyClientsAreAffected } from './clone-clients.ts';
+import { type CrashLoops, findHarmfulFailure } from './clone-clients.ts';
 import {
   determineFailoverStatus,
   type FailoverPredictionsByNodeId,
@@ -166,12 +166,12 @@ function judgeFailedInstances(
   crashLoops: CrashLoops,
 ): PacemakerServiceStatus | undefined {
   for (const resource of resources) {
-    const effect = findWhyClientsAreAffected(resource, state, crashLoops);
-    if (effect === undefined) continue;
-    const status = createStatus('failed', listInstanceFailures(resource, state)[0]);
+    const harm = findHarmfulFailure(resource, state, crashLoops);
+    if (harm === undefined) continue;
+    const status = createStatus('failed', harm.failure);
     return {
       ...status,
-      reason: `${status.reason}, and ${effect}`,
+      reason: `${status.reason}, and ${harm.effect}`,
       hasManagedFault: !isUnmanaged(resource),
     };
   }

@@ -444,6 +444,8 @@ export interface ConstraintTarget {
   readonly forPromotion?: boolean;
   /** This resource must run on the same node as the other one. */
   readonly colocated?: boolean;
+  /** For a colocation: any node with the same value of a node attribute will do. */
+  readonly byAttribute?: boolean;
   /** This resource starts after the other one, and stops before it. */
   readonly ordered?: boolean;
 }

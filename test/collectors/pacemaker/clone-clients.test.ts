@@ -138,3 +138,44 @@ test.each<[string, Situation]>([
 ])('a failed instance only warns if %s', (_, situation) => {
   expect(listProblems(situation).map(formatIdentity)).toEqual([DEGRADED]);
 });
+
+const stopped = { failed: false, starting: [] };
+
+test('an address pages while the failed instance below it waits for its start', () => {
+  expect(
+    listProblems({ web: stopped, other: onNode2, constraint: colocate('INFINITY') }),
+  ).toMatchObject([
+    {
+      check: { id: 'PacemakerResourceDown' },
+      cause:
+        'web failed on node2 (monitor: not running), and app is colocated with the failed instance',
+    },
+  ]);
+});
+
+test.each<[string, Situation]>([
+  ['may stay without it', { other: onNode2, constraint: colocate('2000') + ORDER }],
+  [
+    'has moved',
+    { other: buildResource('app', ['node1']), constraint: colocate('INFINITY') },
+  ],
+  [
+    'needs only its site',
+    {
+      other: onNode2,
+      constraint: colocate('INFINITY').replace('/>', ' node-attribute="site"/>'),
+    },
+  ],
+  [
+    'is where the failure is over',
+    {
+      web: { ...stopped, pastFailures: [{ ...FAILURE, stage: 'recovered' }] },
+      other: onNode2,
+      constraint: colocate('INFINITY'),
+    },
+  ],
+])('a stopped instance does not page if the colocated resource %s', (_, situation) => {
+  expect(
+    listProblems({ web: stopped, ...situation }).map(formatIdentity),
+  ).not.toContain(DOWN);
+});

@@ -139,7 +139,11 @@ function readColocation(constraint: XmlElement): Edge[] {
     createSide(attributes.rsc, attributes['rsc-role']),
     createSide(attributes['with-rsc'], attributes['with-rsc-role']),
   ];
-  return chainSets((sets.length > 0 ? sets : sides).reverse(), { colocated: true });
+  const { 'node-attribute': attribute = '#uname' } = attributes;
+  return chainSets((sets.length > 0 ? sets : sides).reverse(), {
+    colocated: true,
+    ...(attribute !== '#uname' && { byAttribute: true }),
+  });
 }
 
 /**
