@@ -204,11 +204,19 @@ export class PropertyChecker {
       report.startedAt > this.#lastVisiblyServedAt &&
       this.#lastServedAt - this.#lastFailureAt < AMBIGUOUS_FAILURE_MS &&
       hasCheck(report, 'PacemakerResourceDown');
+    // A cleanup deletes the failure that began an outage. Only an older exporter remembers it.
+    const hasMissedFailure = ({ startedAt }: Report): boolean =>
+      startedAt > this.#lastFailureAt && this.#lastFailureAt > this.#lastServedAt;
     // Only the simulation tells whether Pacemaker will start a stopped database.
     const awaitsCause = ({ isSimulating, checks }: Report): boolean =>
       isSimulating && checks.some(({ cause }) => cause === PENDING_CAUSE);
     const results = reports
-      .filter((report) => !mayCountOldFailure(report) && !awaitsCause(report))
+      .filter(
+        (report) =>
+          !mayCountOldFailure(report) &&
+          !hasMissedFailure(report) &&
+          !awaitsCause(report),
+      )
       .map(({ checks }) =>
         checks
           .filter(
