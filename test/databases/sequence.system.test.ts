@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { isRelease } from '../lab/releases.ts';
 import { playSequence } from './sequence.ts';
 
-// Short sequences. npm run test:databases plays many random ones. With RELEASE=1.5.0, the one
-// with PostgreSQL fails.
+// Short sequences. npm run test:databases plays many random ones. With RELEASE=1.5.0, those
+// with an address and with PostgreSQL fail.
 
 const { RELEASE = '' } = process.env;
 
@@ -19,6 +19,21 @@ test('the exporters call a database down only while it has no primary', async ()
   );
   expect(violations, log.join('\n')).toEqual([]);
   expect(sampleCount).toBeGreaterThanOrEqual(3);
+});
+
+test('an address that returns to a node before its instance has started is an outage', async () => {
+  const { log, violations } = await playSequence(
+    { nodes: 2, hasFencing: false, database: 'address' },
+    () => [
+      { name: 'begin a standby', nodeid: 2 },
+      { name: 'prefer a node for the address', nodeid: 2 },
+      { name: 'end a standby', nodeid: 2, slowAction: 'start' },
+    ],
+    isRelease(RELEASE) ? RELEASE : 'current',
+  );
+  const text = log.join('\n');
+  expect(violations, text).toEqual([]);
+  expect(text).toContain('vip needs db on node2, and db is starting on node2');
 });
 
 test('beside a PostgreSQL replica that does not replicate, only a harmless reboot is approved', async () => {

@@ -33,6 +33,9 @@ const listDispensable = ({ poweredNodes, layout }: DatabaseCluster) =>
 const listReplicasOfPrimary = (cluster: DatabaseCluster) =>
   cluster.servingNodes.length > 0 ? listSpares(cluster) : [];
 
+const ADDRESS_STARTS_FIRST =
+  '<rsc_order id="address-first" first="vip" then="db-clone" kind="Optional" symmetrical="false"/>';
+
 const movePrimary = (cluster: DatabaseCluster, nodeid: number) =>
   cluster.run(
     `crm_resource --move --resource db-clone --promoted --node node${nodeid}`,
@@ -116,6 +119,21 @@ export const steps = {
     listTargets: listAny,
     actions: ['start', 'promote'],
     run: (cluster) => cluster.cleanUp(),
+  },
+  'prefer a node for the address': {
+    databases: ['address'],
+    listTargets: ({ poweredNodes, servingNodes }) =>
+      poweredNodes.filter((nodeid) => !servingNodes.includes(nodeid)),
+    actions: [],
+    async run(cluster, nodeid) {
+      // A busy node runs one operation at a time, so the order of the starts would be random.
+      await cluster.run(
+        `cibadmin --modify --allow-create --scope constraints --xml-text '${ADDRESS_STARTS_FIRST}'`,
+      );
+      await cluster.run(
+        `crm_resource --clear --resource vip && crm_resource --move --resource vip --node node${nodeid}`,
+      );
+    },
   },
   'begin a standby': {
     listTargets: (cluster) =>

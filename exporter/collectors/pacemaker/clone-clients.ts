@@ -1,3 +1,4 @@
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { formatList } from '../../util/text.ts';
 import type { ResourceObstacle } from './causes.ts';
 import {
@@ -5,6 +6,7 @@ import {
   findResourceById,
   isAmongFailures,
   listFailures,
+  listPrimitivesByOwnOrParentId,
   listResourcesColocatedWith,
   listResourcesOrderedAfter,
 } from './lookup.ts';
@@ -77,13 +79,8 @@ function findStrandingStop(
     const { node } = failure;
     if (clone.active.some((each) => each.node === node)) continue;
     if (isAmongFailures(failure, recovered)) continue;
-    const stranded = listResourcesColocatedWith(state, clone.id).find(
-      (each) =>
-        isTiedToNodes(each, [node]) &&
-        each.dependencies.some(
-          ({ resource, colocated, byAttribute }) =>
-            resource === clone.id && colocated && !byAttribute,
-        ),
+    const stranded = listBoundResources(clone, state).find((each) =>
+      isTiedToNodes(each, [node]),
     );
     if (stranded)
       return {
@@ -93,6 +90,77 @@ function findStrandingStop(
   }
   return undefined;
 }
+
+/** Lists the resources that may run only on a node with an instance of a clone. */
+const listBoundResources = (
+  { id }: PacemakerResource,
+  state: PacemakerState,
+): PacemakerResource[] =>
+  listResourcesColocatedWith(state, id).filter(({ dependencies }) =>
+    dependencies.some(
+      ({ resource, colocated, byAttribute }) =>
+        resource === id && colocated && !byAttribute,
+    ),
+  );
+
+/** A resource that runs on a node without the instance that it needs there. */
+interface MissingInstance {
+  readonly dependent: string;
+  readonly node: string;
+  /** What Pacemaker is doing meanwhile. */
+  readonly cause: ResourceObstacle;
+}
+
+/**
+ * Finds an instance that is starting, stopping or waiting for its start below a resource that needs
+ * it. No failure has to be on record: without an order constraint, an address does not wait.
+ */
+export function findMissingInstance(
+  clone: PacemakerResource,
+  state: PacemakerState,
+): MissingInstance | undefined {
+  const isMissingOn = (name: string): boolean =>
+    !clone.active.some(({ node, stopping }) => node === name && !stopping);
+  for (const dependent of listBoundResources(clone, state)) {
+    const nodes = listInstancesServingClients(dependent)
+      .map(({ node }) => node)
+      .filter(isMissingOn);
+    const [node] = nodes;
+    if (node === undefined || !isTiedToNodes(dependent, nodes)) continue;
+    if (isStoppingOrUnwanted(dependent, state)) continue;
+    const cause = findOperationInProgress(clone, node, state);
+    if (cause) return { dependent: dependent.id, node, cause };
+  }
+  return undefined;
+}
+
+/** Whether the status of a resource's own service tells that it is leaving its node. */
+const isStoppingOrUnwanted = (
+  { id, group, disabled, managed }: PacemakerResource,
+  state: PacemakerState,
+): boolean =>
+  disabled ||
+  !managed ||
+  listPrimitivesByOwnOrParentId(state, group ?? id).some(isStopping);
+
+const isStopping = ({ active }: PacemakerResource): boolean =>
+  active.some(({ stopping }) => stopping);
+
+/** Returns the operation of the instance on a node, or else says that another one can delay it. */
+function findOperationInProgress(
+  { id: name, starting, active }: PacemakerResource,
+  node: string,
+  state: PacemakerState,
+): ResourceObstacle | undefined {
+  if (starting.includes(node)) return { kind: 'starting', name, nodes: [node] };
+  if (active.some((each) => each.node === node))
+    return { kind: 'stopping', name, nodes: [node] };
+  return isInTransition(state) ? { kind: 'soon' } : undefined;
+}
+
+const isInTransition = memoizeByObjectIdentity(({ resources }: PacemakerState) =>
+  resources.some((each) => each.starting.length > 0 || isStopping(each)),
+);
 
 /** Says why an instance that crm_mon shows as failed affects the clients. */
 function findWhyClientsAreAffected(

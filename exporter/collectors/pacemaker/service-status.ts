@@ -3,7 +3,11 @@ import {
   isCausedByMaintenance,
   type ResourceObstacle,
 } from './causes.ts';
-import { type CrashLoops, findHarmfulFailure } from './clone-clients.ts';
+import {
+  type CrashLoops,
+  findHarmfulFailure,
+  findMissingInstance,
+} from './clone-clients.ts';
 import {
   determineFailoverStatus,
   type FailoverPredictionsByNodeId,
@@ -77,6 +81,8 @@ export interface PacemakerServiceStatus {
   readonly hasManagedFault?: boolean;
   /** Pacemaker is recovering from a failed operation, which a reboot could disturb. */
   readonly isRetrying?: boolean;
+  /** For the kinds `starting` and `moving`: an instance of the clone has also failed. */
+  readonly isDegraded?: boolean;
   /** For the kind `notReady`: the cause can end without the operator. */
   readonly mayPass?: boolean | undefined;
   /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
@@ -130,7 +136,7 @@ function findFault(
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
     return { kind: 'duplicate' };
   if (hasServingInstance(service, state))
-    return judgeFailedInstances(service, state, crashLoops);
+    return judgeOtherInstances(service, state, crashLoops);
   const faulty = resources.filter(
     (each) =>
       each.blocked ||
@@ -159,8 +165,8 @@ function findFault(
   };
 }
 
-/** Returns the status of a clone or bundle that has both a failed and a serving instance. */
-function judgeFailedInstances(
+/** Returns the status of a clone or bundle with a serving instance, if another one has failed or is missed. */
+function judgeOtherInstances(
   { resources }: ResourcesOfService,
   state: PacemakerState,
   crashLoops: CrashLoops,
@@ -176,6 +182,20 @@ function judgeFailedInstances(
     };
   }
   const [failure] = resources.flatMap((each) => listInstanceFailures(each, state));
+  for (const resource of resources) {
+    const missing = findMissingInstance(resource, state);
+    if (missing === undefined) continue;
+    const { dependent, node, cause } = missing;
+    const status = createStatus(
+      cause.kind === 'stopping' ? 'moving' : 'starting',
+      cause,
+    );
+    return {
+      ...status,
+      reason: `${dependent} needs ${resource.id} on ${node}, and ${status.reason}`,
+      isDegraded: failure !== undefined,
+    };
+  }
   return failure && createStatus('degraded', failure);
 }
 

@@ -20,7 +20,9 @@ const DEGRADED = 'PacemakerCloneDegraded/failed web node2';
 interface Situation {
   readonly web?: Partial<PacemakerResource>;
   readonly other?: PacemakerResource;
+  readonly third?: PacemakerResource;
   readonly constraint?: string;
+  readonly events?: (typeof FAILURE)[];
   /** How often web has failed on node1, and how many seconds ago it last did. */
   readonly earlierFailures?: readonly [number, number];
 }
@@ -29,7 +31,9 @@ interface Situation {
 function listProblems({
   web,
   other,
+  third,
   constraint = '',
+  events = [FAILURE],
   earlierFailures = [0, 0],
 }: Situation) {
   const [count, ageSeconds] = earlierFailures;
@@ -43,9 +47,12 @@ function listProblems({
     `<configuration><constraints>${constraint}</constraints></configuration>`,
   );
   const state = buildPacemaker(
-    addDependenciesAndAntiColocations([clone, ...(other ? [other] : [])], cib),
+    addDependenciesAndAntiColocations(
+      [clone, other, third].filter((each) => each !== undefined),
+      cib,
+    ),
     {
-      events: [FAILURE],
+      events,
       failures: [
         {
           resource: 'web',
@@ -178,4 +185,73 @@ test.each<[string, Situation]>([
   expect(
     listProblems({ web: stopped, ...situation }).map(formatIdentity),
   ).not.toContain(DOWN);
+});
+
+const STARTING = 'PacemakerResourceStarting/starting web';
+const bound = { other: onNode2, constraint: colocate('INFINITY') };
+const neverFailed = { events: [], ...bound };
+const startingBelow = { ...neverFailed, web: { failed: false } };
+const stoppingOnNode2 = { node: 'node2', promoted: false, stopping: true };
+const slow = buildResource('slow', [], { starting: ['node1'] });
+
+test.each<[string, Situation, string[], string]>([
+  ['starts', startingBelow, [STARTING], 'web is starting on node2'],
+  [
+    'stops',
+    {
+      ...neverFailed,
+      web: {
+        ...stopped,
+        active: [{ node: 'node1', promoted: false }, stoppingOnNode2],
+      },
+    },
+    ['PacemakerResourceStarting/moving web'],
+    'web is stopping on node2',
+  ],
+  [
+    'waits for another start',
+    { ...neverFailed, web: stopped, third: slow },
+    [STARTING],
+    'a Pacemaker transition may still be in progress',
+  ],
+  [
+    'starts, and shows a past failure',
+    { ...bound, web: { pastFailures: [{ ...FAILURE, stage: 'recovered' }] } },
+    [DEGRADED, STARTING],
+    'web is starting on node2',
+  ],
+])(
+  'it is an outage if the instance below an address %s',
+  (_, situation, identities, cause) => {
+    const problems = listProblems(situation);
+    expect(problems.map(formatIdentity)).toEqual(identities);
+    expect(problems.at(-1)).toMatchObject({
+      blocksRebootOf: 'all',
+      cause: `app needs web on node2, and ${cause}`,
+    });
+  },
+);
+
+test.each<[string, Partial<Situation>]>([
+  ['the address is elsewhere', { other: buildResource('app', ['node1']) }],
+  ['the colocation is optional', { constraint: colocate('2000') }],
+  [
+    'the colocated clone also runs elsewhere',
+    { other: buildResource('app', ['node1', 'node2'], { clone: 'app-clone' }) },
+  ],
+  ['the address is stopping', { other: { ...onNode2, active: [stoppingOnNode2] } }],
+  ['the address is disabled', { other: { ...onNode2, disabled: true } }],
+  ['the address is unmanaged', { other: { ...onNode2, managed: false } }],
+  [
+    'the group of the address is stopping',
+    {
+      other: { ...onNode2, group: 'site' },
+      third: { ...slow, group: 'site', starting: [], active: [stoppingOnNode2] },
+    },
+  ],
+  ['Pacemaker is idle', { web: stopped }],
+])('an instance that does not run is no outage of its clone if %s', (_, change) => {
+  expect(
+    listProblems({ ...startingBelow, ...change }).map(({ check }) => check.id),
+  ).not.toContain('PacemakerResourceStarting');
 });

@@ -45,6 +45,15 @@ function findServiceProblem(
   const details = { cause, command, blocksRebootOf, owners: nodes };
   const isUnderMaintenance = resources.some(isUnmanaged) && !status.hasManagedFault;
   const forSeconds = isUnderMaintenance ? UNMANAGED_DELAY_SECONDS : undefined;
+  const reportFailedInstances = (): Problem[] =>
+    resources
+      .flatMap((each) => listInstanceFailures(each, state))
+      .map((failure) => {
+        const { text: cause, command } = explainObstacleWithNextStep(failure);
+        const labels = { resource: `${failure.name}`, node: `${failure.nodes}` };
+        const ownDetails = { cause, command, blocksRebootOf, forSeconds };
+        return createProblem(PacemakerCloneDegraded.failed, labels, ownDetails);
+      });
   switch (kind) {
     case 'stopped':
     case 'blocked':
@@ -61,22 +70,18 @@ function findServiceProblem(
           ...(status.isRetrying && { blocksRebootOf: 'all' }),
         },
       );
-    case 'degraded': {
-      const failures = resources.flatMap((each) => listInstanceFailures(each, state));
-      return failures.map((failure) => {
-        const { text: cause, command } = explainObstacleWithNextStep(failure);
-        const labels = { resource: `${failure.name}`, node: `${failure.nodes}` };
-        const ownDetails = { cause, command, blocksRebootOf, forSeconds };
-        return createProblem(PacemakerCloneDegraded.failed, labels, ownDetails);
-      });
-    }
+    case 'degraded':
+      return reportFailedInstances();
     case 'starting':
     case 'moving':
-      return createProblem(
-        checks.PacemakerResourceStarting[kind],
-        { resource },
-        { cause, command },
-      );
+      return [
+        createProblem(
+          checks.PacemakerResourceStarting[kind],
+          { resource },
+          { cause, command },
+        ),
+        ...(status.isDegraded ? reportFailedInstances() : []),
+      ];
     case 'notReady':
       return createProblem(
         checks.PacemakerFailoverNotReady,
