@@ -92,16 +92,19 @@ function findStrandingStop(
 }
 
 /** Lists the resources that may run only on a node with an instance of a clone. */
-const listBoundResources = (
-  { id }: PacemakerResource,
+function listBoundResources(
+  { id, disabled }: PacemakerResource,
   state: PacemakerState,
-): PacemakerResource[] =>
-  listResourcesColocatedWith(state, id).filter(({ dependencies }) =>
+): PacemakerResource[] {
+  // A colocation with a cloned group does not need its disabled members.
+  if (disabled) return [];
+  return listResourcesColocatedWith(state, id).filter(({ dependencies }) =>
     dependencies.some(
       ({ resource, colocated, byAttribute }) =>
         resource === id && colocated && !byAttribute,
     ),
   );
+}
 
 /** A resource that runs on a node without the instance that it needs there. */
 interface MissingInstance {
@@ -127,21 +130,18 @@ export function findMissingInstance(
       .filter(isMissingOn);
     const [node] = nodes;
     if (node === undefined || !isTiedToNodes(dependent, nodes)) continue;
-    if (isStoppingOrUnwanted(dependent, state)) continue;
     const cause = findOperationInProgress(clone, node, state);
-    if (cause) return { dependent: dependent.id, node, cause };
+    if (cause && dependent.managed && !isGroupStopping(dependent, state))
+      return { dependent: dependent.id, node, cause };
   }
   return undefined;
 }
 
-/** Whether the status of a resource's own service tells that it is leaving its node. */
-const isStoppingOrUnwanted = (
-  { id, group, disabled, managed }: PacemakerResource,
+/** Whether a resource or a member of its group is stopping, which its own service reports. */
+const isGroupStopping = (
+  { id, group }: PacemakerResource,
   state: PacemakerState,
-): boolean =>
-  disabled ||
-  !managed ||
-  listPrimitivesByOwnOrParentId(state, group ?? id).some(isStopping);
+): boolean => listPrimitivesByOwnOrParentId(state, group ?? id).some(isStopping);
 
 const isStopping = ({ active }: PacemakerResource): boolean =>
   active.some(({ stopping }) => stopping);
@@ -198,6 +198,7 @@ function isTiedToNodes(resource: PacemakerResource, nodes: readonly string[]): b
   const serving = listInstancesServingClients(resource);
   const affected = serving.filter(({ node }) => nodes.includes(node));
   return (
+    !resource.disabled &&
     affected.length > 0 &&
     (resource.isUnique === true || affected.length === serving.length)
   );

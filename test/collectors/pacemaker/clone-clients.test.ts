@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Cib } from '../../../exporter/collectors/pacemaker/parse/cib.ts';
 import { addDependenciesAndAntiColocations } from '../../../exporter/collectors/pacemaker/parse/constraints.ts';
+import { parseRebootSimulation } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerResource } from '../../../exporter/collectors/pacemaker/state.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { assess, formatIdentity } from './assess.ts';
@@ -53,6 +54,7 @@ function listProblems({
     ),
     {
       events,
+      reboot: parseRebootSimulation('<proof node="node1" state="complete"/>'),
       failures: [
         {
           resource: 'web',
@@ -64,7 +66,8 @@ function listProblems({
       ],
     },
   );
-  return assess(state, undefined, NOW).problems.filter(
+  const predict = () => ({ blockedResources: [], failoverBlockers: [] });
+  return assess(state, predict, NOW).problems.filter(
     ({ labels }) => labels.resource === 'web',
   );
 }
@@ -105,6 +108,10 @@ test.each<[string, Situation]>([
   [
     'the address is on the working instance',
     { other: buildResource('app', ['node1']), constraint: colocate('INFINITY') },
+  ],
+  [
+    'the resource on it is disabled, and still stopping',
+    { other: { ...onNode2, disabled: true }, constraint: colocate('INFINITY') },
   ],
   ['an unrelated resource shares its node', { other: onNode2 }],
   [
@@ -154,6 +161,7 @@ test('an address pages while the failed instance below it waits for its start', 
   ).toMatchObject([
     {
       check: { id: 'PacemakerResourceDown' },
+      blocksRebootOf: expect.arrayContaining(['node1']),
       cause:
         'web failed on node2 (monitor: not running), and app is colocated with the failed instance',
     },
@@ -165,6 +173,10 @@ test.each<[string, Situation]>([
   [
     'has moved',
     { other: buildResource('app', ['node1']), constraint: colocate('INFINITY') },
+  ],
+  [
+    'is disabled, and still stopping',
+    { other: { ...onNode2, disabled: true }, constraint: colocate('INFINITY') },
   ],
   [
     'needs only its site',
@@ -255,3 +267,26 @@ test.each<[string, Partial<Situation>]>([
     listProblems({ ...startingBelow, ...change }).map(({ check }) => check.id),
   ).not.toContain('PacemakerResourceStarting');
 });
+
+test.each([[[FAILURE]], [[]]])(
+  'an address does not need a disabled member of a cloned group (%#)',
+  (events) => {
+    const members = { clone: 'web-clone', group: 'site' };
+    const cib = new Cib(
+      `<configuration><constraints>${colocate('INFINITY')}</constraints></configuration>`,
+    );
+    const resources = [
+      buildResource('proxy', ['node1', 'node2'], members),
+      buildResource('web', [], { ...members, disabled: true }),
+      onNode2,
+      slow,
+    ];
+    const state = buildPacemaker(addDependenciesAndAntiColocations(resources, cib), {
+      events,
+    });
+    const outages = assess(state, undefined, NOW)
+      .problems.map(formatIdentity)
+      .filter((each) => /^PacemakerResource(Down|Starting)/.test(each));
+    expect(outages).toEqual(['PacemakerResourceStarting/starting slow']);
+  },
+);

@@ -67,6 +67,7 @@ export function createServiceBlocksRebootPredicate(
  */
 const hasOnlyIgnoredFailures = ({ status, resources }: ServiceWithStatus): boolean =>
   (status.kind === 'failed' || status.kind === 'degraded') &&
+  resources.some(({ failed }) => failed) &&
   resources.every(
     ({ blocked, failed, active }) =>
       !blocked &&
