@@ -16,6 +16,7 @@ export class PostgresCluster extends DatabaseCluster {
   readonly #uncleanNodes = new Set<number>();
   #suspendedPids: number[] = [];
   #client: PostgresClient | undefined;
+  #timer: NodeJS.Timeout | undefined;
 
   override async start(): Promise<void> {
     const [first, ...others] = this.lab.nodes.map(({ nodeid }) =>
@@ -26,10 +27,12 @@ export class PostgresCluster extends DatabaseCluster {
         await server.copyFrom(getLinkAddress(1, MANAGEMENT_LINK));
     });
     this.#client = new PostgresClient(this.lab);
+    this.#timer = setInterval(() => this.#endOrphanedSenders(), 2_000);
     await super.start();
   }
 
   override async close(): Promise<void> {
+    clearInterval(this.#timer);
     await this.#client?.stop();
     for (const { nodeid } of this.lab.nodes)
       this.#getServer(nodeid).releaseSharedMemory();
@@ -171,6 +174,17 @@ export class PostgresCluster extends DatabaseCluster {
       return Number((await this.lab.exec(nodeid, 'crm_attribute', query)).stdout) < 0;
     });
     this.changedAt = Date.now();
+  }
+
+  /**
+   * Replicas can connect to a demoted primary just before its address leaves. Its senders then
+   * spin until `wal_sender_timeout`, and starve the helpers of all labs.
+   */
+  #endOrphanedSenders(): void {
+    const servers = this.poweredNodes.map((nodeid) => this.#getServer(nodeid));
+    if (!servers.some(({ role }) => role === 'primary')) return;
+    for (const server of servers.filter(({ role }) => role === 'replica'))
+      for (const pid of server.listProcesses(/walsender/)) sendSignal(pid, 'SIGTERM');
   }
 
   #getServer(nodeid: number): PostgresServer {
