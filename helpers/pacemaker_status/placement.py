@@ -38,6 +38,9 @@ class ResourcePlacement:
         self.cloned = {strip_instance_number(each.get('id', '')) for each in root.iterfind('.//clone//resource')}
         unique = root.iterfind('.//clone[@unique="true"]//resource')
         self.unique = {strip_instance_number(each.get('id', '')) for each in unique}
+        # crm_mon names no node for such an instance if the pending operation is all that remains of its history.
+        stopping = [each for each in root.iter('resource') if each.get('role') in ('Demoting', 'Stopping')]
+        self.stopping = {strip_instance_number(each.get('id', '')) for each in stopping}
         # The containers of a bundle count as its instances.
         self.bundle_by_container = {
             f"{bundle.get('id')}-{bundle.get('type')}-{replica.get('id')}": bundle.get('id', '')

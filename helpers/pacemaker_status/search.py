@@ -11,7 +11,9 @@ from .cib_edits import CibCopy
 from .influence import InfluenceGraph
 from .placement import ResourcePlacement, strip_instance_number
 from .system import run_tool, used_cpu_seconds
-from .transition import Action, count_growth, describe_actions, group_by_subject, list_added_promotions, parse_transition
+from .transition import (
+    Action, count_growth, describe_actions, group_by_subject, index_arrivals, list_added_promotions, parse_transition,
+)
 
 # A search starts no further simulation after this CPU time.
 CPU_LIMIT_SECONDS = 7
@@ -242,7 +244,7 @@ class CauseSearch:
         for cause_kind, list_gains in (('failed', self.list_added_instances), ('unfit', list_added_promotions)):
             repairs = [index for index, repair in enumerate(self.repairs) if repair.kind == cause_kind]
             for action in list_gains(self.simulate_repairs(repairs) if repairs else []):
-                if not self.placement.serving_nodes.get(action.subject):
+                if not self.placement.serving_nodes.get(action.subject) and action.subject not in self.placement.stopping:
                     continue
                 # A repair can renumber the instances.
                 if action._replace(instance='') not in [each._replace(instance='') for each in self.simulate_repairs([])]:
@@ -250,12 +252,13 @@ class CauseSearch:
 
     def list_added_instances(self, transition: List[Action]) -> List[Action]:
         """Returns one action for each new node of a resource that gains more instances than it would without the repair."""
-        # Pacemaker can fill the gap by moving an instance there, and starting a new one in its place.
-        arrivals = {(each.node, each.subject): each for each in transition if each.kind in ('Start', 'Promote', 'Move')}
+        if not transition:
+            return []
+        occupied = {*self.placement.running, *index_arrivals(self.simulate_repairs([]))}
         return [
             action
-            for (node, resource), action in arrivals.items()
-            if (node, resource) not in self.placement.running
+            for (node, resource), action in index_arrivals(transition).items()
+            if (node, resource) not in occupied
             and count_growth(resource, transition) > count_growth(resource, self.simulate_repairs([]))
         ]
 

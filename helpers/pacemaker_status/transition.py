@@ -133,6 +133,12 @@ def count_growth(resource: str, transition: List[Action]) -> int:
     return sum(each.adds_instance for each in actions) - sum(each.kind == 'Stop' for each in actions)
 
 
+def index_arrivals(transition: List[Action]) -> Dict[Tuple[str, str], Action]:
+    """Returns the actions that can bring an instance to a node, by node and resource."""
+    # Pacemaker can fill a gap by moving an instance there, and starting a new one in its place.
+    return {(each.node, each.subject): each for each in transition if each.kind in ('Start', 'Promote', 'Move')}
+
+
 def list_added_promotions(transition: List[Action]) -> List[Action]:
     """Returns the promotions that replace no other primary."""
     demoted = {action.subject for action in transition if action.kind == 'Demote'}

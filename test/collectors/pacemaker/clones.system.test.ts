@@ -252,6 +252,41 @@ test('a lost instance stays reported while the only other one is about to stop',
   );
 });
 
+test.each([
+  ['demote', 2],
+  ['demote', 3],
+  ['stop', 3],
+])(
+  'a lost instance stays reported while a pending %s is all that is known of the primary, with %i nodes',
+  (task, nodes) => {
+    const cluster = new Scheduler({
+      nodes,
+      resources: clone('db-clone', database, { promotable: 'true' }),
+      attributes: {
+        1: { 'master-db': 30 },
+        2: { 'master-db': 20 },
+        3: { 'master-db': 10 },
+      },
+    });
+    cluster.exceedFailCount('db', 'node1');
+    cluster.settle();
+    // The pending operation overwrites the last result, and the monitor has been cancelled.
+    const key = '8:2:0:513901e5-c260-415c-8d0e-e136ca78f83b';
+    const history = `<lrm id="2"><lrm_resources><lrm_resource id="db" class="ocf" provider="pacemaker" type="Stateful">
+    <lrm_rsc_op id="db_last_0" operation_key="db_${task}_0" operation="${task}" transition-key="${key}" transition-magic="-1:193;${key}"
+      on_node="node2" call-id="-1" rc-code="193" op-status="-1" interval="0"/></lrm_resource></lrm_resources></lrm>`;
+    cluster.runCommand(
+      `cibadmin --replace --xpath '//lrm[@id="2"]' --xml-text '${history}'`,
+    );
+    expect(
+      cluster
+        .assess()
+        .problems.map(formatIdentity)
+        .filter((each) => each.includes('Degraded')),
+    ).toEqual(['PacemakerCloneDegraded/stopped db node1']);
+  },
+);
+
 test('a clone is not degraded once a spare node has taken over its instance', () => {
   const cluster = new Scheduler({
     nodes: 3,
