@@ -21,7 +21,7 @@ export interface Attempt {
 export class PostgresClient {
   lastAttempt: Attempt = { startedAt: 0, isConfirmed: false };
   readonly #lab: Lab;
-  readonly #confirmedRows: number[] = [];
+  #confirmedRows: number[] = [];
   #isRunning = true;
   readonly #ended: Promise<void>;
 
@@ -35,12 +35,15 @@ export class PostgresClient {
     await this.#ended;
   }
 
-  /** Counts the confirmed rows that the primary lacks. Undefined if it does not answer. */
+  /** Counts the confirmed rows that the primary lacks, each row only once. Undefined if it does not answer. */
   async countLostRows(): Promise<number | undefined> {
     const confirmed = [...this.#confirmedRows];
     const { code, stdout } = await this.#run('select n from beats');
+    if (code !== 0) return undefined;
     const present = new Set(stdout.split('\n').map(Number));
-    return code === 0 ? confirmed.filter((row) => !present.has(row)).length : undefined;
+    const lost = new Set(confirmed.filter((row) => !present.has(row)));
+    this.#confirmedRows = this.#confirmedRows.filter((row) => !lost.has(row));
+    return lost.size;
   }
 
   async #commitRepeatedly(): Promise<void> {

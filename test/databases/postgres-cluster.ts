@@ -114,6 +114,12 @@ export class PostgresCluster extends DatabaseCluster {
     await super.boot(nodeid);
   }
 
+  /** PAF can elect an outdated replica after a restart. A later promise is not to blame for that. */
+  async noteEarlierLosses(): Promise<void> {
+    const lostRows = await this.#client?.countLostRows();
+    if (lostRows) this.note(`  Rows lost before this step: ${lostRows}`);
+  }
+
   /**
    * Checks that commits resume within a minute of `sinceMs`, without the node, which is off, and that
    * no confirmed row is lost. Then boots the node. One instance cannot commit synchronously. So with

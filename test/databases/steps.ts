@@ -227,6 +227,7 @@ export const steps = {
     listTargets: listDispensable,
     actions: [],
     async run(cluster: PostgresCluster, nodeid) {
+      await cluster.noteEarlierLosses();
       const { yes, reason } = await cluster.askForReboot(nodeid);
       cluster.note(`  ${reason}`);
       if (!yes) return;
@@ -248,6 +249,7 @@ export const steps = {
       listDispensable(cluster).filter((id) => cluster.servingNodes.includes(id)),
     actions: [],
     async run(cluster: PostgresCluster, nodeid) {
+      await cluster.noteEarlierLosses();
       const scrape = await cluster.exporters.get(nodeid)?.exporter.scrape();
       if (
         scrape?.value(
