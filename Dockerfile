@@ -1,6 +1,6 @@
 # The container needs the host's network and shared memory: docs/install.md#containers
 
-FROM docker.io/library/node:24-bookworm-slim AS build
+FROM docker.io/library/node:26-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
@@ -13,7 +13,7 @@ COPY docs/alerts.md docs/metrics.md docs/runbooks.md docs/
 RUN npm run build && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
 FROM docker.io/library/debian:bookworm-slim
-# Node.js 26 needs libatomic1.
+# Node.js needs libatomic1.
 RUN apt-get update \
   && apt-get install --yes --no-install-recommends libatomic1 libcmap4 libcpg4 libquorum5 libstdc++6 libvotequorum8 \
   && rm -rf /var/lib/apt/lists/* \

@@ -8,9 +8,8 @@ updates:
       development:
         dependency-type: development
     ignore:
-      # The exporter and its build need to run on Node.js 18, and the tests on 20. Packages
-      # drop a Node.js release in a major version, so update to those by hand.
-      - dependency-name: '*'
+      # Follows the oldest supported Node.js.
+      - dependency-name: '@types/node'
         update-types: ['version-update:semver-major']
       # Stands for the oldest supported Grafana.
       - dependency-name: grafana-data-oldest

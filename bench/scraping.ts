@@ -43,7 +43,7 @@ export function startScraping(
   const urls = nodeids.map((nodeid) => `http://node${nodeid}:${port}/metrics`);
   const scraper = lab.spawnOutside(
     process.execPath,
-    ['--import', 'tsx', SCRAPER, String(intervalMs), ...urls],
+    [SCRAPER, String(intervalMs), ...urls],
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
   signal?.addEventListener('abort', () => scraper.kill());

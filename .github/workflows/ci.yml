@@ -14,17 +14,13 @@ jobs:
   quick:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
-    strategy:
-      fail-fast: false
-      matrix:
-        node-version: [20, 24, 26]
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node-version }}
+          node-version: 26
       - run: npm ci
       - run: npm run check
       - run: npm test
@@ -34,7 +30,7 @@ jobs:
     timeout-minutes: 120
     # The tests need Debian's packages, and root for their network namespaces.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size=2g
     steps:
       - uses: actions/checkout@v6
@@ -43,24 +39,6 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
-
-  # Debian 12 runs the .deb with Node.js 18, and the image has 24.
-  demo:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    strategy:
-      matrix:
-        node-version: [18, 24]
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: ${{ matrix.node-version }}
-      - run: npm ci --ignore-scripts
-      - run: npm run build
-      - run: dist/exporter/main.js --demo --once
 
   image:
     runs-on: ubuntu-24.04
@@ -81,7 +59,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install --yes rpm
       - run: npm run release
       - uses: actions/upload-artifact@v6
@@ -96,7 +74,7 @@ jobs:
 
   release:
     if: github.ref_type == 'tag'
-    needs: [quick, test, demo, image, packages]
+    needs: [quick, test, image, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

@@ -69,7 +69,7 @@ export const startExporters = (lab: Lab, release: Release): Promise<Exporter[]> 
  * before the exporters start. Listening sends nothing on the ring.
  */
 export async function recordCpgMessages(lab: Lab): Promise<readonly CpgMessage[]> {
-  const listener = lab.spawn(1, process.execPath, ['--import', 'tsx', LISTENER], {
+  const listener = lab.spawn(1, process.execPath, [LISTENER], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   const messages: CpgMessage[] = [];

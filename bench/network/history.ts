@@ -13,8 +13,7 @@ interface HistoryEvent {
 
 /** How long the histories of all nodes took to agree, or why they did not. */
 export type HistoryAgreement =
-  | { readonly seconds: number }
-  | { readonly mismatch: string };
+  { readonly seconds: number } | { readonly mismatch: string };
 
 /** Waits until all nodes list the same events about nodes, with a departure for each flap. */
 export async function waitForSameHistory(

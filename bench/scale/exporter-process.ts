@@ -178,7 +178,7 @@ export class SimulatedExporterProcess {
   measureReaction(change: () => Promise<unknown>): Promise<WithCost<object>> {
     return this.measure(async () => {
       await change();
-      for (let isBusy = true; isBusy; ) {
+      for (let isBusy = true; isBusy;) {
         const { cpuMs } = await this.measure(() => sleep(IDLE_INTERVAL_MS, {}));
         isBusy =
           cpuMs > 2 || /\) R /.test(readProcFile(`/proc/${this.child.pid}/stat`));

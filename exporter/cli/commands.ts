@@ -5,12 +5,7 @@ export const DEFAULT_CONFIG_FILE = '/etc/corosync-exporter/exporter.yml';
 
 /** The name of a subcommand of `corosync-exporter`. */
 export type CommandName =
-  | 'serve'
-  | 'status'
-  | 'history'
-  | 'check'
-  | 'may-reboot'
-  | 'doctor';
+  'serve' | 'status' | 'history' | 'check' | 'may-reboot' | 'doctor';
 
 /** Declares a command-line flag, for the parser, `--help`, the man page and bash completion. */
 export interface FlagDefinition {

@@ -8,7 +8,7 @@ const INSPECT_FLAG = /--inspect(-brk|-wait)?(?![\w-])/;
  * through which every local user could run code with the exporter's access to Corosync.
  */
 export async function ignoreDebuggerSignal(): Promise<void> {
-  // Node.js 18 and 20 lack the flag --disable-sigusr1.
+  // The flag --disable-sigusr1 does not fit into the first line of main.ts.
   process.on('SIGUSR1', () => {});
   const nodeFlags = [...process.execArgv, process.env.NODE_OPTIONS].join(' ');
   if (!process.features.inspector || INSPECT_FLAG.test(nodeFlags)) return;

@@ -13,8 +13,7 @@ import {
 
 /** A running exporter's reply to a request, or why it could not be asked. */
 export type ExporterReplyOrFailure<Reply> =
-  | { readonly reply: Reply }
-  | { readonly failure: ControlSocketFailure };
+  { readonly reply: Reply } | { readonly failure: ControlSocketFailure };
 
 /**
  * Returns the directory with the control socket that a command should use: the state

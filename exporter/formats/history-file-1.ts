@@ -13,7 +13,7 @@ export function convertV1HeartbeatToMembershipRecord(
   lines: readonly Readonly<Record<string, unknown>>[],
   bootId: string,
 ): MembershipRecord | undefined {
-  const findLast = (key: string) => lines.filter((line) => line[key]).at(-1) ?? {};
+  const findLast = (key: string) => lines.findLast((line) => line[key]) ?? {};
   const bootLine = findLast('boot');
   // Version 0.4.0 wrote the full boot ID.
   const lastBootId = `${bootLine.boot}`.slice(0, 8);

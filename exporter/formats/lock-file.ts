@@ -50,5 +50,5 @@ export function decodeOwnRemainingMs(
   const state = decodeLockGroupMessage(text);
   const { bootId } = parseJsonObject(text);
   if (state?.kind !== 'handover' || bootId === currentBootId) return undefined;
-  return state.claims.filter((claim) => claim.bootId === bootId).at(-1)?.remainingMs;
+  return state.claims.findLast((claim) => claim.bootId === bootId)?.remainingMs;
 }

@@ -219,9 +219,7 @@ export class RecordCloser {
    */
   handleSequenceReset(localNodeId: number, entry: MembershipChange): number {
     const { sequence, members, predatesConnection } = entry;
-    const [last] = [...this.#store.localRecords].sort(
-      (a, b) => b.position - a.position,
-    );
+    const [last] = this.#store.localRecords.toSorted((a, b) => b.position - a.position);
     if (!last || sequence > getRingSequence(last.position)) return sequence;
     const isSameRing =
       sequence === getRingSequence(last.position) &&

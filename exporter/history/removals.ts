@@ -64,7 +64,7 @@ function describeAbsence(
 ): LocalAbsence | undefined {
   const last = before.at(-1);
   if (!last) return undefined;
-  const lastRing = before.filter(({ members }) => members.length > 1).at(-1);
+  const lastRing = before.findLast(({ members }) => members.length > 1);
   return {
     since: last.startedAt + last.durationMs,
     wasCleanStop:
@@ -200,7 +200,7 @@ export function dropPresumedFailures(
     if (!removals.has(node.id)) return [];
     // Keep a departure for a removed machine. It separates that machine's events from those of the
     // next one with its ID.
-    const lastRing = derived.rings.filter(createRingHasMemberPredicate(node.id)).at(-1);
+    const lastRing = derived.rings.findLast(createRingHasMemberPredicate(node.id));
     const time = Math.min(event.time, lastRing?.lastSeenAt ?? Infinity);
     return { id, time, kind: 'membership', joined: [], left: [node] };
   });

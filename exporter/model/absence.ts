@@ -23,11 +23,7 @@ export interface Absence extends AbsenceEvidence {
  * - `left`: no quorate partition saw it leave, so it may or may not have failed.
  */
 export type NodeDepartureKind =
-  | 'crashed'
-  | 'isolated'
-  | 'leftUnexpectedly'
-  | 'shutDown'
-  | 'left';
+  'crashed' | 'isolated' | 'leftUnexpectedly' | 'shutDown' | 'left';
 
 /** Observations about an absence. Their keys and values are stored in the history file. */
 export interface AbsenceEvidence {

@@ -12,8 +12,7 @@ export type Severity = 'critical' | 'warning' | 'unknown' | 'info';
  * must be equal in both results.
  */
 export type InhibitingCheckReference =
-  | string
-  | { readonly id: string; readonly equal: string };
+  string | { readonly id: string; readonly equal: string };
 
 /**
  * Declares a health check. The alert rules, the alert reference and the validation of

@@ -8,11 +8,7 @@
  * - `full`: no shared memory is left.
  */
 export type CorosyncUnreachableReason =
-  | 'stopped'
-  | 'refused'
-  | 'frozen'
-  | 'isolated'
-  | 'full';
+  'stopped' | 'refused' | 'frozen' | 'isolated' | 'full';
 
 /**
  * The reason in a snapshot. `notReady` is a Corosync that runs, but has refused all clients for

@@ -174,8 +174,7 @@ export type NodeWithBootId = Node & { readonly boot?: string | false | undefined
 
 /** An event in which one node left the cluster, cleanly or not. */
 export type NodeDepartureEvent =
-  | NodeFailureEvent
-  | Extract<ClusterEvent, { kind: 'membership' }>;
+  NodeFailureEvent | Extract<ClusterEvent, { kind: 'membership' }>;
 
 /** An event in which a node left the cluster without a clean shutdown. */
 export type NodeFailureEvent = Extract<ClusterEvent, { kind: 'loss' }>;

@@ -194,7 +194,7 @@ const LEVEL_ORDER: readonly HaServiceStatus['level'][] = [
 export const sortServicesWorstFirst = (
   services: readonly HaService[],
 ): readonly HaService[] =>
-  [...services].sort(
+  services.toSorted(
     (a, b) => LEVEL_ORDER.indexOf(a.status.level) - LEVEL_ORDER.indexOf(b.status.level),
   );
 

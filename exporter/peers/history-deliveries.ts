@@ -89,7 +89,7 @@ const isRecord = (item: HistoryItem): item is MembershipRecord => !('kind' in it
 /** Lists the records and then the events, each newest first. */
 const listItems = ({ records, events }: SharedHistory): readonly HistoryItem[] => [
   ...records,
-  ...[...events].reverse(),
+  ...events.toReversed(),
 ];
 
 /** Sorts items into records and events. The events become oldest first. */

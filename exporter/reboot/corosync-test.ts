@@ -104,8 +104,7 @@ function runTest(
 function extractMessage(output: string): string | undefined {
   const message = output
     .split('\n')
-    .filter((line) => line.trim() !== '' && !line.includes('Engine exiting'))
-    .at(-1)
+    .findLast((line) => line.trim() !== '' && !line.includes('Engine exiting'))
     ?.replace(/^.*?\[[A-Z]+ *\] /, '');
   return message && truncate(message, MAX_MESSAGE_LENGTH).replace(/[.\s]+$/, '');
 }

@@ -8,11 +8,7 @@ import { groupBy } from '../util/group-by.ts';
  * partition. `unknown`: the local Corosync does not report its members.
  */
 export type NodeMembershipState =
-  | 'online'
-  | 'noQuorum'
-  | 'corosyncDown'
-  | 'offline'
-  | 'unknown';
+  'online' | 'noQuorum' | 'corosyncDown' | 'offline' | 'unknown';
 
 /** A node as the status page and the `status` command show it. */
 export interface NodeOverview {

@@ -1,17 +1,9 @@
-/** Groups items by a key, and keeps their order. Node.js 18 lacks `Map.groupBy()`. */
-export function groupBy<Item, Key>(
+/** Calls `Map.groupBy()`, and returns a type that knows that no group is empty. */
+export const groupBy = <Item, Key>(
   items: Iterable<Item>,
   getKey: (item: Item) => Key,
-): ReadonlyMap<Key, readonly [Item, ...Item[]]> {
-  const groups = new Map<Key, [Item, ...Item[]]>();
-  for (const item of items) {
-    const key = getKey(item);
-    const group = groups.get(key);
-    if (group) group.push(item);
-    else groups.set(key, [item]);
-  }
-  return groups;
-}
+): ReadonlyMap<Key, readonly [Item, ...Item[]]> =>
+  Map.groupBy(items, (item) => getKey(item)) as Map<Key, [Item, ...Item[]]>;
 
 /**
  * Groups items by key, where an item can have several keys and is listed under each of them.

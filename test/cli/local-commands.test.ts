@@ -62,8 +62,8 @@ test('an alert keeps ssh, because its notification is read elsewhere', () => {
   );
 });
 
-test('unwrapping restores the remote command, whatever the names contain', () => {
-  assert(
+test('unwrapping restores the remote command, whatever the names contain', async () => {
+  await assert(
     property(string(), string(), (host, name) => {
       const remote = sh`stop ${name} && probe ${name}`;
       const wrapped = `${wrapCommandInSsh(host, sh`${remote}`)}   # stops 'it'`;

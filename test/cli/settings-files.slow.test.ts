@@ -1,7 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, asyncProperty } from 'fast-check';
+import { assert, property } from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { findSecretParts, mistypedWebConfig } from '../config/mistyped-web-config.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
@@ -46,7 +46,7 @@ test('--config.check, doctor, the start and a reload print no secret of a mistyp
   const flag = `--web.config.file=${tempDir}/web.yml`;
   const { run, readLog } = await startDemo(flag);
   await assert(
-    asyncProperty(mistypedWebConfig, async (text) => {
+    property(mistypedWebConfig, async (text) => {
       write('web.yml', text);
       // doctor causes a reload. With a valid file, the start ends because the port is in use.
       for (const action of ['--config.check', 'doctor', 'serve'])

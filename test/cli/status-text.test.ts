@@ -286,8 +286,8 @@ test('names from the cluster cannot control the terminal, or start a line', () =
   }
 });
 
-test('escaping does not change the value of the JSON', () => {
-  assert(
+test('escaping does not change the value of the JSON', async () => {
+  await assert(
     property(string({ unit: 'binary' }), (random) => {
       const text = `${random}\u{e0001}`;
       expect(JSON.parse(formatJsonLine({ text }))).toEqual({ text });
@@ -296,8 +296,8 @@ test('escaping does not change the value of the JSON', () => {
   );
 });
 
-test('wrapping keeps all words, and exceeds the width only for a single word', () => {
-  assert(
+test('wrapping keeps all words, and exceeds the width only for a single word', async () => {
+  await assert(
     property(
       array(stringMatching(/^[a-z]{1,15}$/), { minLength: 1 }),
       integer({ min: 1, max: 40 }),

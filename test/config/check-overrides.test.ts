@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   assert,
-  asyncProperty,
   boolean,
   constantFrom,
+  property,
   string,
   stringMatching,
 } from 'fast-check';
@@ -127,7 +127,7 @@ describe('the section checks', () => {
     );
     const subjects = stringMatching(/^[\w/][\w.:/@ -]{0,20}\w$/);
     await assert(
-      asyncProperty(ids, subjects, boolean(), async (checkId, subject, isNested) => {
+      property(ids, subjects, boolean(), async (checkId, subject, isNested) => {
         const checks = isNested
           ? { [checkId]: { [subject]: '1m' } }
           : { [`${checkId} ${subject}`]: '1m' };
@@ -148,7 +148,7 @@ describe('the section checks', () => {
   test('any key either yields an override or is refused, and is never ignored', async () => {
     const endings = constantFrom('', ' is down', 'CorosyncDown', ' and ', '.');
     await assert(
-      asyncProperty(endings, string({ unit: 'binary' }), endings, async (...parts) => {
+      property(endings, string({ unit: 'binary' }), endings, async (...parts) => {
         const text = stringify({ checks: { [parts.join('')]: 'never' } });
         const result = await readOverrides(text).catch((error) => error);
         if (!(result instanceof ConfigError)) expect(result.length).toBeGreaterThan(0);

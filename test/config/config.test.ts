@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-check';
+import { array, assert, constantFrom, oneof, property, string } from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
@@ -244,7 +244,7 @@ test('any file is either read, or refused with one line that names it', async ()
     string({ unit: 'binary', maxLength: 4 }),
   );
   await assert(
-    asyncProperty(array(part, { maxLength: 12 }), async (parts) => {
+    property(array(part, { maxLength: 12 }), async (parts) => {
       const result = await read(parts.join('')).catch((error) => error);
       if (!(result instanceof Error)) return;
       expect(result).toBeInstanceOf(ConfigError);

@@ -45,11 +45,11 @@ test.each([
   expect(parseDurationMs(text)).toBeNaN();
 });
 
-test('any combination of units equals the same span on a calendar', () => {
+test('any combination of units equals the same span on a calendar', async () => {
   const amount = integer({ min: 0, max: 999 });
   const amounts = tuple(amount, amount, amount, amount, amount, amount);
   const units = subarray(['w', 'd', 'h', 'm', 's', 'ms'], { minLength: 1 });
-  assert(
+  await assert(
     property(units, amounts, (chosen, values) => {
       const get = (unit: string) => values[chosen.indexOf(unit)] ?? 0;
       const text = chosen.map((unit) => `${get(unit)}${unit}`).join('');
@@ -62,11 +62,11 @@ test('any combination of units equals the same span on a calendar', () => {
   );
 });
 
-test('a duration with any other character before or after it is rejected', () => {
+test('a duration with any other character before or after it is rejected', async () => {
   const noise = string({ unit: 'binary', minLength: 1, maxLength: 3 }).filter(
     (text) => !/[\d.s]/.test(text),
   );
-  assert(
+  await assert(
     property(constantFrom('0', '5s', '1h30m'), noise, (duration, text) => {
       expect(parseDurationMs(text + duration)).toBeNaN();
       expect(parseDurationMs(`${duration} ${text}`)).toBeNaN();

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, asyncProperty } from 'fast-check';
+import { assert, property } from 'fast-check';
 import { expect, test } from 'vitest';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
@@ -25,7 +25,7 @@ test.each<[string, (text: string) => string, () => Promise<unknown>]>([
   { timeout: 120_000 },
   async (_, wrap, read) => {
     await assert(
-      asyncProperty(mistypedWebConfig, async (text) => {
+      property(mistypedWebConfig, async (text) => {
         writeFileSync(file, wrap(text));
         await read().catch((error) => {
           expect(error).toBeInstanceOf(ConfigError);

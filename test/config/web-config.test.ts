@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import {
   array,
   assert,
-  asyncProperty,
   constantFrom,
   oneof,
+  property,
   record,
   string,
 } from 'fast-check';
@@ -216,7 +216,7 @@ test('a malformed user entry never results in a server without authentication', 
     end: constantFrom('\n', '\r\n', '\n\n---\n', '\n  '),
   }).filter(({ user }) => !/[#&!]/.test(user));
   await assert(
-    asyncProperty(text, async ({ group, indent, user, colon, end }) => {
+    property(text, async ({ group, indent, user, colon, end }) => {
       writeFileSync(file, `${group}\n${indent}${user}${colon}${hash}${end}`);
       const result = await readWebConfig(file).catch((error) => error);
       if (result instanceof ConfigError) {
@@ -243,18 +243,14 @@ test('any value of a TLS setting is accepted, or refused in one line that names 
     string(),
   );
   await assert(
-    asyncProperty(
-      keys,
-      oneof(word, array(word, { maxLength: 3 })),
-      async (key, value) => {
-        writeFileSync(file, `${mutualTls}  ${key}: ${JSON.stringify(value)}\n`);
-        const result = await readWebConfig(file).catch((error) => error);
-        if (result instanceof Error)
-          expect(result.message).toMatch(new RegExp(`^\\S+:6: \\S+${key}: .+$`));
-        else if (key === 'client_allowed_sans')
-          expect(result.tls.clientPolicy.allowedSans).toEqual(value);
-      },
-    ),
+    property(keys, oneof(word, array(word, { maxLength: 3 })), async (key, value) => {
+      writeFileSync(file, `${mutualTls}  ${key}: ${JSON.stringify(value)}\n`);
+      const result = await readWebConfig(file).catch((error) => error);
+      if (result instanceof Error)
+        expect(result.message).toMatch(new RegExp(`^\\S+:6: \\S+${key}: .+$`));
+      else if (key === 'client_allowed_sans')
+        expect(result.tls.clientPolicy.allowedSans).toEqual(value);
+    }),
     { seed: 1, numRuns: scaleRuns(200) },
   );
 });

@@ -1,5 +1,5 @@
 // Compares the meter with a model that knows every millisecond, on simulated announcements.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { TOKEN_AGE_KEY } from '../../exporter/corosync/progress/announcements.ts';
 import { BlockedTimeMeter } from '../../exporter/corosync/progress/blocked-time.ts';

@@ -46,5 +46,7 @@ test('behind a closed firewall, Corosync is stuck, and its last quorum reassures
   );
 
   for (const repair of repairs) await repair();
-  await expect.poll(runStatus, { interval: 1_000 }).toContain('can lose 1 vote');
+  await expect
+    .poll(() => runStatus(), { interval: 1_000 })
+    .toContain('can lose 1 vote');
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { QuorumStateTracker } from '../../exporter/corosync/quorum-state.ts';
 import { countSpareVotes } from '../../exporter/corosync/votequorum.ts';
@@ -208,7 +208,7 @@ describe('while quorum_dispatch fails', () => {
   });
 });
 
-test('each loss of quorum is counted once, whenever the dispatch fails and the probes run', () => {
+test('each loss of quorum is counted once, whenever the dispatch fails and the probes run', async () => {
   const steps = fc.array(fc.constantFrom('change', 'event', 'probe', 'dispatch'), {
     size: 'large',
   });
@@ -234,7 +234,7 @@ test('each loss of quorum is counted once, whenever the dispatch fails and the p
       }
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test('while cmap_dispatch fails, the configuration and the links are omitted, except the local node', async () => {

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { readConfig, settings } from '../../exporter/config/config.ts';
@@ -19,7 +19,7 @@ const {
   anything,
   array,
   assert,
-  asyncProperty,
+  property,
   constantFrom,
   integer,
   ipV4,
@@ -87,10 +87,10 @@ test('any flag value is either accepted, or refused in one line', async () => {
     '(',
     '*',
   );
-  const property = asyncProperty(constantFrom(...names), text, (name, value) =>
+  const holds = property(constantFrom(...names), text, (name, value) =>
     expectReadOrOneLineError(readConfig({ [name]: value })),
   );
-  await assert(property, runs);
+  await assert(holds, runs);
 });
 
 test('every valid listen address and dispatch interval is parsed', async () => {
@@ -98,29 +98,23 @@ test('every valid listen address and dispatch interval is parsed', async () => {
     integer({ min: 0, max: 65_535 }),
     integer({ min: 100, max: 15_000 }),
   ];
-  const property = asyncProperty(
-    ipV4(),
-    ipV6(),
-    ports,
-    times,
-    async (v4, v6, port, time) => {
-      const read = async (address: string) =>
-        readConfig({
-          'web.listen-address': `${address}:${port}`,
-          'dispatch.interval': `${time}ms`,
-        });
-      const expected = { 'dispatch.interval': time };
-      expect(await read(v4)).toMatchObject({
-        ...expected,
-        'web.listen-address': { host: v4, port },
+  const holds = property(ipV4(), ipV6(), ports, times, async (v4, v6, port, time) => {
+    const read = async (address: string) =>
+      readConfig({
+        'web.listen-address': `${address}:${port}`,
+        'dispatch.interval': `${time}ms`,
       });
-      expect(await read(`[${v6}]`)).toMatchObject({
-        ...expected,
-        'web.listen-address': { host: v6, port },
-      });
-    },
-  );
-  await assert(property, runs);
+    const expected = { 'dispatch.interval': time };
+    expect(await read(v4)).toMatchObject({
+      ...expected,
+      'web.listen-address': { host: v4, port },
+    });
+    expect(await read(`[${v6}]`)).toMatchObject({
+      ...expected,
+      'web.listen-address': { host: v6, port },
+    });
+  });
+  await assert(holds, runs);
 });
 
 test.each([
@@ -135,18 +129,18 @@ test.each([
 ])(
   'a file with random %s is either read, or refused in one line',
   async (_, content) => {
-    const property = asyncProperty<[string | Uint8Array]>(content, async (written) => {
+    const holds = property<[string | Uint8Array]>(content, async (written) => {
       writeFileSync(file, written);
       await expectReadOrOneLineError(readConfig({}, file));
       await expectReadOrOneLineError(ReloadingWebConfig.open(file));
     });
-    await assert(property, runs);
+    await assert(holds, runs);
   },
 );
 
-test('any node name remains a single argument in a suggested command', () => {
+test('any node name remains a single argument in a suggested command', async () => {
   const name = mixed(...'\'"\\$`;&|#~*! \n-', 'n1', '$(date)');
-  const names = fc.sample(
+  const names = await fc.sample(
     name.map((text) => text.replaceAll('\0', '')),
     runs,
   );

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -7,13 +7,14 @@ import { EXPORTER_PATH, Exporter, isUp } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-/** The oldest supported Node.js release, and a recent release of each later LTS line. */
-const versions = ['18.19.1', '22.23.3', '24.21.0', '26.10.0'];
+/** The oldest supported Node.js release, and a recent one. */
+const versions = ['26.0.0', '26.15.1'];
+const unsupportedVersions = ['18.19.1', '24.21.0'];
 
 let lab: Lab;
 beforeAll(async () => {
   // The Node.js binaries are available as npm packages.
-  const packages = versions.map(
+  const packages = [...unsupportedVersions, ...versions].map(
     (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
   );
   execFileSync('npm', [
@@ -31,6 +32,17 @@ afterAll(() => lab?.down());
 
 const getSearchPath = (version: string): string =>
   `${join(tempDir, 'node_modules', `node-${version}`, 'bin')}:${process.env.PATH}`;
+
+test.each(unsupportedVersions)('Node.js %s gets one line and status 2', (version) => {
+  const env = { PATH: getSearchPath(version) };
+  expect(
+    spawnSync(EXPORTER_PATH, ['--demo', '--once'], { env, encoding: 'utf8' }),
+  ).toMatchObject({
+    status: 2,
+    stdout: '',
+    stderr: `corosync-exporter: Node.js ${version} is too old. Install Node.js 26 or later.\n`,
+  });
+});
 
 test.each(versions)('the exporter runs on Node.js %s', async (version) => {
   const PATH = getSearchPath(version);
@@ -68,9 +80,7 @@ const TLS = `tls_server_config:
   key_file: ${certificate('server.key')}
 `;
 
-const oldestAndNewest = [...versions.slice(0, 1), ...versions.slice(-1)];
-
-describe.each(oldestAndNewest)('the web server on Node.js %s', (version) => {
+describe.each(versions)('the web server on Node.js %s', (version) => {
   /** Runs curl on the node, and returns the headers and bodies of the responses. */
   async function curl(...args: string[]): Promise<string> {
     const options = ['-si', '--max-time', '30', '--cacert', certificate('ca.pem')];

@@ -89,11 +89,7 @@ beforeAll(async () => {
     new Pacemaker(lab, nodeid, CIB);
     await startPacemakerHelper(lab, nodeid);
   }
-  const listener = lab.spawn(2, 'node', [
-    '--import',
-    'tsx',
-    'test/lab/peer-listener.ts',
-  ]);
+  const listener = lab.spawn(2, 'node', ['test/lab/peer-listener.ts']);
   createInterface(listener.stdout as Readable).on('line', (line) => {
     if (line.startsWith('1 ')) peerMessages.push(line);
     hasAnyNodeSentExitReason ||= line.includes(MARKERS.exitReason);

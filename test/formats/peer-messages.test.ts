@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   decodeLockGroupMessage,
@@ -102,8 +102,8 @@ const objectWithKeys = (keys: readonly string[]) =>
     maxKeys: 2,
   });
 
-test('every message of the report group survives encoding and decoding', () => {
-  fc.assert(
+test('every message of the report group survives encoding and decoding', async () => {
+  await fc.assert(
     fc.property(peerMessage, (message) => {
       expect(decodePeerGroupMessage(encodePeerGroupMessage(message))).toEqual(message);
     }),
@@ -111,8 +111,8 @@ test('every message of the report group survives encoding and decoding', () => {
   );
 });
 
-test('the send time can be split off a message again', () => {
-  fc.assert(
+test('the send time can be split off a message again', async () => {
+  await fc.assert(
     fc.property(peerMessage, fc.nat(), (message, sentAtMs) => {
       const content = encodePeerGroupMessage(message);
       const sent = appendSendTime(content, sentAtMs);
@@ -145,10 +145,10 @@ test('even the smallest report has the keys without which a peer would not wait 
   );
 });
 
-test('a report with values of any type is rejected, or decodes to a valid report', () => {
+test('a report with values of any type is rejected, or decodes to a valid report', async () => {
   const keys = 'quorate down notReady losses age hash canWrite unread steps ahead boot';
   let accepted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(objectWithKeys(keys.split(' ')), (values) => {
       const message = decodePeerGroupMessage(
         JSON.stringify({ quorate: true, ...values }),
@@ -172,8 +172,8 @@ test('a report with values of any type is rejected, or decodes to a valid report
   expect(accepted).toBeLessThan(0.9 * SEEDED.numRuns);
 });
 
-test('arbitrary text is neither a report nor a lock message', () => {
-  fc.assert(
+test('arbitrary text is neither a report nor a lock message', async () => {
+  await fc.assert(
     fc.property(fc.oneof(text, fc.json()), (message) => {
       expect(decodePeerGroupMessage(message)).toBeUndefined();
       expect(decodeLockGroupMessage(message)).toBeUndefined();
@@ -182,8 +182,8 @@ test('arbitrary text is neither a report nor a lock message', () => {
   );
 });
 
-test('every lock message survives encoding and decoding', () => {
-  fc.assert(
+test('every lock message survives encoding and decoding', async () => {
+  await fc.assert(
     fc.property(lockMessage, (message) => {
       expect(decodeLockGroupMessage(encodeLockGroupMessage(message))).toEqual(message);
     }),
@@ -191,8 +191,8 @@ test('every lock message survives encoding and decoding', () => {
   );
 });
 
-test('a lock message with values of any type is rejected, or decodes to a valid message', () => {
-  fc.assert(
+test('a lock message with values of any type is rejected, or decodes to a valid message', async () => {
+  await fc.assert(
     fc.property(objectWithKeys(['question', 'reboot', 'reason', 'over']), (values) => {
       const message = decodeLockGroupMessage(
         JSON.stringify({ question: 'id', ...values }),

@@ -379,7 +379,7 @@ describe('after a restart of the exporter', () => {
     expect(warn).not.toHaveBeenCalled();
   });
 
-  test('any JSON array yields only well-formed timers', () => {
+  test('any JSON array yields only well-formed timers', async () => {
     const yieldsNumbers = (problem: unknown, age: unknown) =>
       parseAlertTimerFile(
         JSON.stringify([
@@ -390,7 +390,7 @@ describe('after a restart of the exporter', () => {
       ).every(({ activeSeconds, forSeconds }) =>
         Number.isFinite(activeSeconds + 0 * forSeconds),
       );
-    assert(property(anything(), anything(), yieldsNumbers), { seed: 62 });
+    await assert(property(anything(), anything(), yieldsNumbers), { seed: 62 });
   });
 });
 

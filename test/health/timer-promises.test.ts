@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
@@ -116,7 +116,7 @@ function promise(
   problems: fc.Arbitrary<Problem>,
   verify: (run: Run) => Promise<void>,
 ) {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     problems,
     histories,
     fc.array(gap, { minLength: 7, maxLength: 7 }),
@@ -132,7 +132,7 @@ function promise(
       const keep: Run['keep'] = async (result, seconds) => {
         const read = (gapSeconds: number) => exporter.read(problem, result, gapSeconds);
         const rows = [{ state: await read(nextGap()), after: 0 }];
-        for (let after = 0; after < seconds; ) {
+        for (let after = 0; after < seconds;) {
           const gapSeconds = Math.min(nextGap(), seconds - after);
           after += gapSeconds;
           rows.push({ state: await read(gapSeconds), after });
@@ -262,7 +262,7 @@ promise(
     );
     const isDropped =
       problem.check.id === 'CorosyncNodeUnresponsive' && last?.state === 'pending';
-    for (let after = 0; after <= 300; ) {
+    for (let after = 0; after <= 300;) {
       const gapSeconds = nextGap();
       after += gapSeconds;
       expect(await exporter.read(problem, 'unknown', gapSeconds)).toBe(

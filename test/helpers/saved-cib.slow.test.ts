@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { publish } from './saved-cib.ts';
 
@@ -88,13 +88,13 @@ test('the CIB is read only if it has changed, and Pacemaker gives no status', ()
   });
 });
 
-test('no damage to the CIB ends the helper, or reveals a password', () => {
+test('no damage to the CIB ends the helper, or reveals a password', async () => {
   const text = cib(`<clone>${web(STOPPED)}</clone>`, nodes('off'));
   const damaged = fc
     .tuple(fc.nat(text.length), fc.nat(30), fc.string())
     .map(([at, length, insert]) => ({
       cib: text.slice(0, at) + insert + text.slice(at + length),
     }));
-  const { results } = publish(...fc.sample(damaged, { seed: 1, numRuns: 300 }));
+  const { results } = publish(...(await fc.sample(damaged, { seed: 1, numRuns: 300 })));
   expect(new Set(results)).toEqual(new Set(['wanted', 'none', 'unreadable']));
 });

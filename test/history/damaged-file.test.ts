@@ -7,7 +7,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { loadHistoryFile } from '../../exporter/history/storing/load-file.ts';
@@ -115,7 +115,7 @@ test('a second damage does not overwrite the copy of the first, and a restart ad
   );
 });
 
-test('the status page renders, whatever value a key of a valid line has', () => {
+test('the status page renders, whatever value a key of a valid line has', async () => {
   const records = [
     buildRecord(8, [1, 2, 3]),
     {
@@ -158,7 +158,7 @@ test('the status page renders, whatever value a key of a valid line has', () => 
     fc.constantFrom(1e300, -1e300, 8.6e15, -1, null, { toString: 1 }),
     fc.jsonValue({ maxDepth: 2 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...places), value, ({ line, key }, damage) => {
       const text = lines
         .map((each) => (each === line ? { ...each, [key]: damage } : each))

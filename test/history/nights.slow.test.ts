@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { type AbsenceReason, explainAbsence } from '../../exporter/model/absence.ts';
 import { getAbsence, isNodeDeparture } from '../../exporter/model/event.ts';
@@ -241,7 +241,7 @@ test('in random nights, no node gives a wrong cause, and nine in ten are specifi
   const numRuns = Number(process.env.NIGHTS ?? 20);
   const counts = { specific: 0, vague: 0 };
   const wrong: string[] = [];
-  for (const night of fc.sample(nights, {
+  for (const night of await fc.sample(nights, {
     numRuns,
     seed: Number(process.env.SEED ?? 1),
     unbiased: true,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { summarizePacemakerServicesAndNodes } from '../../exporter/collectors/pacemaker/services.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
@@ -126,9 +126,9 @@ function play(steps: readonly Step[]) {
   return { downtimes, seenWorkingAt, trueDowntimeMs };
 }
 
-test('the downtime of a clone never covers a status with a working instance', () => {
+test('the downtime of a clone never covers a status with a working instance', async () => {
   const gaps = fc.oneof(fc.constant([]), fc.subarray([...GAPS]));
-  fc.assert(
+  await fc.assert(
     fc.property(generateSteps(gaps), (steps) => {
       const { downtimes, seenWorkingAt } = play(steps);
       for (const { startedAt, durationMs } of downtimes)
@@ -142,8 +142,8 @@ test('the downtime of a clone never covers a status with a working instance', ()
   );
 });
 
-test('a history that has missed nothing lists the whole downtime of a clone', () => {
-  fc.assert(
+test('a history that has missed nothing lists the whole downtime of a clone', async () => {
+  await fc.assert(
     fc.property(generateSteps(fc.constant([])), (steps) => {
       const { downtimes, trueDowntimeMs } = play(steps);
       expect(downtimes.reduce((sum, each) => sum + each.durationMs, 0)).toBe(

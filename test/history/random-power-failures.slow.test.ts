@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { isNodeFailure } from '../../exporter/model/event.ts';
 import { hours, minutes, SimulatedCluster } from './simulated-cluster.ts';
@@ -31,7 +31,7 @@ async function listErrorsMs(
 const ONE_RIGHT_DATE = [expect.toSatisfy((errorMs: number) => errorMs < minutes)];
 
 test.each(
-  fc.sample(scenarios, {
+  await fc.sample(scenarios, {
     numRuns: Number(process.env.RUNS ?? 12),
     seed: Number(process.env.SEED ?? 47),
   }),

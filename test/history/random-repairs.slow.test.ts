@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { explainAbsence } from '../../exporter/model/absence.ts';
 import { getAbsence, isNodeDeparture } from '../../exporter/model/event.ts';
@@ -53,7 +53,7 @@ async function listAbsences(
 }
 
 test.each(
-  fc.sample(scenarios, {
+  await fc.sample(scenarios, {
     numRuns: Number(process.env.RUNS ?? 24),
     seed: Number(process.env.SEED ?? 47),
   }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { isNodeFailure } from '../../exporter/model/event.ts';
 import { hours, minutes, SimulatedCluster, seconds } from './simulated-cluster.ts';
@@ -124,7 +124,7 @@ test('in random scenarios, every status page reports each crash once, at about t
   const numRuns = Number(process.env.RUNS ?? 20);
   const seed = Number(process.env.SEED ?? 47);
   const failures: string[] = [];
-  for (const scenario of fc.sample(scenarios, { numRuns, seed })) {
+  for (const scenario of await fc.sample(scenarios, { numRuns, seed })) {
     const errors = await findErrors(scenario);
     if (errors.length > 0) failures.push(errors.join('\n'));
   }

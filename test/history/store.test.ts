@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { bootId } from '../../exporter/history/clocks/clock.ts';
@@ -120,7 +120,7 @@ test('after an upgrade and a crash, the history has the old events and the crash
   expect([kept.length, records.length]).toEqual([11, 2]);
 });
 
-test('the exporter starts and the status page renders, whatever the file contains', () => {
+test('the exporter starts and the status page renders, whatever the file contains', async () => {
   const kind = fc.constantFrom(
     'loss',
     'links',
@@ -165,7 +165,7 @@ test('the exporter starts and the status page renders, whatever the file contain
     damaged.map((any) => JSON.stringify(any)),
   );
   let read = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), (all) => {
       const { timeline } = new EventHistory({
         store: new HistoryStore(all.join('\n')),

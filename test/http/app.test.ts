@@ -15,7 +15,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import express from 'express';
-import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-check';
+import { array, assert, constantFrom, oneof, property, string } from 'fast-check';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
@@ -310,7 +310,7 @@ describe('with users', () => {
       { maxLength: 5 },
     );
     await assert(
-      asyncProperty(text, async (parts) => {
+      property(text, async (parts) => {
         const headers = { authorization: parts.join('') };
         expect(
           (await fetch(`http://127.0.0.1:${port}/metrics`, { headers })).status,

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { assert, asyncProperty, string } from 'fast-check';
+import { assert, property, string } from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { parsePacemakerStatus } from '../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -116,7 +116,7 @@ test('a stopped clone instance does not hide the failure of another', async () =
 
 test('the value of an attribute stays text', async () => {
   await assert(
-    asyncProperty(string(), async (value) => {
+    property(string(), async (value) => {
       const escaped = value.replace(/[&<>"\n]/g, (each) => `&#${each.charCodeAt(0)};`);
       const series = await readSeries(
         buildClusterWithAttributes(`<attribute name="a" value="${escaped}"/>`),

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   DatagramReassembler,
@@ -21,8 +21,8 @@ const buildJson = (lines: number, salt = '') =>
 const receive = (texts: readonly string[], reassembler = new DatagramReassembler()) =>
   texts.flatMap((text) => reassembler.add(2, text) ?? []);
 
-test('any message arrives whole, in datagrams of at most 800 bytes', () => {
-  fc.assert(
+test('any message arrives whole, in datagrams of at most 800 bytes', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(60),
       fc.string({ unit: 'grapheme', maxLength: 400, size: 'max' }),
@@ -58,9 +58,9 @@ test('a message above a limit has no datagrams', () => {
   expect(splitIntoDatagrams(buildJson(1_600))).toEqual([]);
 });
 
-test('arbitrary or expanding data yields no message', () => {
+test('arbitrary or expanding data yields no message', async () => {
   const value = fc.oneof(fc.nat(2), fc.jsonValue({ maxDepth: 1 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(value, value, value)), (pieces) => {
       const texts = pieces.map(([piece, of, data]) =>
         JSON.stringify({ piece, of, data }),

@@ -82,7 +82,7 @@ class Exporters:
     """A process that runs the decide.ts of a source directory."""
 
     def __init__(self, source):
-        command = ['node', '--import', 'tsx', 'test/reboot-oracle/decide.ts']
+        command = ['node', 'test/reboot-oracle/decide.ts']
         self.process = subprocess.Popen(command, cwd=source, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def decide(self, world, files):

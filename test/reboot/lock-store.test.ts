@@ -91,7 +91,7 @@ test('an unwritable directory does not make saving fail', async () => {
   await expect(save(buildClaim('peer'))).resolves.toBeUndefined();
 });
 
-test('no file content makes a claim last longer than the file says', () => {
+test('no file content makes a claim last longer than the file says', async () => {
   const anyValue = oneof(jsonValue({ maxDepth: 1 }), integer());
   const claim = record({
     requestId: string(),
@@ -103,7 +103,7 @@ test('no file content makes a claim last longer than the file says', () => {
     claims: array(claim),
     released: array(anyValue),
   });
-  assert(
+  await assert(
     property(file, (content) => {
       writeFileSync(
         join(directory, 'reboot-lock'),

@@ -1,14 +1,6 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
-import {
-  array,
-  assert,
-  asyncProperty,
-  boolean,
-  constantFrom,
-  nat,
-  tuple,
-} from 'fast-check';
+import { array, assert, boolean, constantFrom, nat, property, tuple } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { ActiveAndReleasedLockClaims } from '../../exporter/formats/lock-messages.ts';
 import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
@@ -445,7 +437,7 @@ test('a granted lock survives any sequence of restarts and SIGKILLs, whenever th
     constantFrom(...NODE_IDS),
   );
   await assert(
-    asyncProperty(array(step, { maxLength: 12 }), async (steps) => {
+    property(array(step, { maxLength: 12 }), async (steps) => {
       resetCluster(50);
       expect(await acquire(1)).toBe(GRANTED);
       for (const [action, id] of steps) {
@@ -477,7 +469,7 @@ test('without state directories, two nodes never hold the lock at once, in any s
     NODE_IDS.some((id) => id !== stoppingId && getExporter(id).isRunning);
   let grants = 0;
   await assert(
-    asyncProperty(array(step, { maxLength: 40, size: 'max' }), async (steps) => {
+    property(array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       resetCluster();
       /** When each node was granted the lock, until it reboots. */
       const grantedAt = new Map<number, number>();

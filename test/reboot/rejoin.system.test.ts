@@ -46,7 +46,7 @@ beforeAll(async () => {
 afterAll(() => lab?.down());
 
 test('the command runs corosync -t, and other answers say that they could not', async () => {
-  await expect.poll(ask).toMatch(APPROVAL);
+  await expect.poll(() => ask()).toMatch(APPROVAL);
   expect(await ask()).not.toContain('corosync -t');
   const topic = 'whether Corosync accepts its files on node2';
   expect(await runMayRebootOnNode(lab, 1, '--dry-run', 'node2')).toContain(topic);
@@ -83,7 +83,7 @@ test.each([
   const answer = await ask();
   lab.node(2).configure(() => original);
   expect(answer).toMatch(new RegExp(`^1 .*would not start.*${error}`));
-  await expect.poll(ask).toMatch(APPROVAL);
+  await expect.poll(() => ask()).toMatch(APPROVAL);
 });
 
 test('a changed key file is noticed at once, and until a reload has read it', async () => {
@@ -96,7 +96,7 @@ test('a changed key file is noticed at once, and until a reload has read it', as
   ).toMatch(/^0 .*not proven.*\nNot proven: whether node2 has the key/);
   writeKey(2, key);
   await reload();
-  await expect.poll(ask).toMatch(APPROVAL);
+  await expect.poll(() => ask()).toMatch(APPROVAL);
 });
 
 test('after a reload with new settings for the quorum device, corosync-qdevice must restart', async () => {
@@ -107,13 +107,13 @@ test('after a reload with new settings for the quorum device, corosync-qdevice m
   expect(await ask()).toMatch(/^1 .*connect_timeout.*see CorosyncConfigNotLoaded/s);
   await reload();
   await expect
-    .poll(ask)
+    .poll(() => ask())
     .toMatch(/^1 .*corosync-qdevice reads its settings only when it starts/s);
   const device = devices[1];
   device?.kill();
   await pollUntil(() => device?.exitCode !== null, 30_000);
   startQdevice(lab, 2);
-  await expect.poll(ask).toMatch(APPROVAL);
+  await expect.poll(() => ask()).toMatch(APPROVAL);
 });
 
 test('a setting that a reload is not known to apply needs a restart', async () => {

@@ -27,10 +27,7 @@ import { evaluate } from './evaluate.ts';
 
 /** A component's reading, or as a shorthand its status or the reason for none. */
 type ReadingOption<Status extends object> =
-  | ComponentReading<Status>
-  | Status
-  | NoStatusReason
-  | 'absent';
+  ComponentReading<Status> | Status | NoStatusReason | 'absent';
 
 /** Expands the shorthand for a component's reading. */
 export function buildReading<Status extends object = never>(

@@ -183,7 +183,7 @@ function chooseInspectionStep(
   if (keys.some(needsCorosyncRestart))
     return `${show}   # a reload cannot apply this. The alert reference has the fix`;
   // Releases list the keys in different orders.
-  const serialize = (names: readonly string[]) => [...names].sort().join();
+  const serialize = (names: readonly string[]) => names.toSorted().join();
   const differing = findMemberNodes(state).find(
     ({ id }) =>
       serialize(selectUnappliedConfigKeys(state.peerReports[id]?.pendingChanges)) !==

@@ -45,14 +45,12 @@ export const findRejoinTime = (
   events: readonly ClusterEvent[],
 ): number | undefined =>
   until ??
-  events
-    .filter(
-      (event) =>
-        event.kind === 'membership' &&
-        event.time > time &&
-        event.joined.some(({ id }) => id === node.id),
-    )
-    .at(-1)?.time;
+  events.findLast(
+    (event) =>
+      event.kind === 'membership' &&
+      event.time > time &&
+      event.joined.some(({ id }) => id === node.id),
+  )?.time;
 
 /** Whether Corosync stopped right after it joined. It exits cleanly then, although no one asked it to. */
 export function isFailedStart(

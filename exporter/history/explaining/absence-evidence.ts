@@ -232,7 +232,7 @@ function groupFencingsByDeparture(
     return (
       open.find((each) => each.kind === 'loss' && isAwaitedBy(fencing, each)) ??
       open[0] ??
-      departures.filter((each) => each.time > fencing.time).at(-1)
+      departures.findLast((each) => each.time > fencing.time)
     );
   });
 }
@@ -243,23 +243,20 @@ function findFencing(
   { fencings }: NodeEvents,
   cluster: WholeCluster,
 ): Fencing | undefined {
-  return fencings
-    .get(departure)
-    ?.filter((fencing) => {
-      const { time } = fencing;
-      if (Math.abs(time - departure.time) < FENCING_WINDOW_MS) return true;
-      // After a clean exit of Corosync, only services that were left behind explain a slow fencing.
-      const needsFencing =
-        departure.kind === 'loss' ||
-        (Boolean(departure.resources?.length) &&
-          time - departure.time < SHUTDOWN_WINDOW_MS);
-      return (
-        time > departure.time &&
-        needsFencing &&
-        !hasExecutorRestarted(fencing, departure, cluster)
-      );
-    })
-    .at(-1);
+  return fencings.get(departure)?.findLast((fencing) => {
+    const { time } = fencing;
+    if (Math.abs(time - departure.time) < FENCING_WINDOW_MS) return true;
+    // After a clean exit of Corosync, only services that were left behind explain a slow fencing.
+    const needsFencing =
+      departure.kind === 'loss' ||
+      (Boolean(departure.resources?.length) &&
+        time - departure.time < SHUTDOWN_WINDOW_MS);
+    return (
+      time > departure.time &&
+      needsFencing &&
+      !hasExecutorRestarted(fencing, departure, cluster)
+    );
+  });
 }
 
 /**
@@ -344,10 +341,7 @@ function findUnrecoveredResource(
 ): string | undefined {
   const operations = events.filter((event) => 'resource' in event);
   const lastOperations = [...groupBy(operations, ({ resource }) => resource).values()];
-  return lastOperations
-    .map(([last]) => last)
-    .filter(isFailure)
-    .at(-1)?.resource;
+  return lastOperations.map(([last]) => last).findLast(isFailure)?.resource;
 }
 
 function listFailedLinks(events: readonly ClusterEvent[]): number[] | undefined {

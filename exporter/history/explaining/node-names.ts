@@ -17,7 +17,7 @@ export function createPastNodeResolver(
   );
   return (id, ring) => {
     const known = named.filter(({ memberNames }) => id in memberNames);
-    const closest = known.filter(({ index }) => index <= ring.index).at(-1) ?? known[0];
+    const closest = known.findLast(({ index }) => index <= ring.index) ?? known[0];
     const name = closest?.memberNames[id];
     return name === undefined ? resolveNode(id) : { id, name };
   };

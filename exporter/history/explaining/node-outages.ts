@@ -137,7 +137,7 @@ export function findNodeOutages(
 /** Returns the outage of a node whose Corosync was stopped cleanly, and has not started again. */
 function findStop({ nodeId, rings, recorded }: OutageInputs): readonly NodeOutage[] {
   const last = recorded.at(-1);
-  const lastSeen = rings.filter(createRingHasMemberPredicate(nodeId)).at(-1);
+  const lastSeen = rings.findLast(createRingHasMemberPredicate(nodeId));
   if (!last || !lastSeen || !wasStoppedIn(lastSeen, last)) return [];
   const { witnessRing, resources, approvedUntil } = collectEvidence(
     nodeId,
@@ -191,9 +191,9 @@ function findGaps(
   primaryRings: readonly ReconstructedRing[],
 ): readonly Gap[] {
   // If quorum has not returned, the gap begins with the ring of the nodes that remained.
-  const lastSeen = rings
-    .filter(createRingHasMemberPredicate(nodeId))
-    .at(-1) as ReconstructedRing;
+  const lastSeen = rings.findLast(
+    createRingHasMemberPredicate(nodeId),
+  ) as ReconstructedRing;
   const remainder = rings
     .slice(lastSeen.index + 1)
     .find((ring) => ringsShareABootId(lastSeen, ring));
@@ -368,10 +368,9 @@ function findDepartureRing(
   const lastContact = ringsSoFar
     .slice(lastRing.index)
     .filter(createRingHasMemberPredicate(nodeId))
-    .filter(({ members }) =>
+    .findLast(({ members }) =>
       members.some((id) => firstRingWithout.members.includes(id)),
-    )
-    .at(-1);
+    );
   const evidence = collectEvidence(nodeId, lastContact ?? lastRing, ringsSoFar);
   const { witnessRing } = evidence;
   // A quorate witness is the losing side of a two-node split.
@@ -412,7 +411,7 @@ function classifyRestart(
         )
       : {};
   const { lastSeenAt } =
-    earlierRings.filter(createRingHasMemberPredicate(nodeId)).at(-1) ?? before.ring;
+    earlierRings.findLast(createRingHasMemberPredicate(nodeId)) ?? before.ring;
   const endedAt =
     witnessRing?.startedAt ?? Math.min(lastSeenAt + 1, firstRingAfter.startedAt - 1);
   // An isolation and the reset that ends it are one absence, which begins with the isolation.

@@ -48,9 +48,9 @@ function didUptimeStandStill(
   absentMs: number,
 ): boolean {
   // A slow exporter can have noticed a short ring together with the next one.
-  const start = earlier
-    .filter(({ record }) => record.durationMs > CLOCK_SKEW_TOLERANCE_MS)
-    .at(-1);
+  const start = earlier.findLast(
+    ({ record }) => record.durationMs > CLOCK_SKEW_TOLERANCE_MS,
+  );
   if (!start || absentMs <= CLOCK_SKEW_TOLERANCE_MS) return false;
   const endedAt =
     start.ring.startedAt + sumDurations(earlier.slice(earlier.indexOf(start)));
@@ -74,9 +74,9 @@ export function readRecordsOfEndedBoot(
 } {
   const last = recorded.at(-1)?.record;
   const ofBoot = recorded.filter(({ record }) => record.bootId === last?.bootId);
-  const lastInCluster = ofBoot
-    .filter(({ ring }) => primaryRings.includes(ring))
-    .at(-1)?.ring;
+  const lastInCluster = ofBoot.findLast(({ ring }) =>
+    primaryRings.includes(ring),
+  )?.ring;
   const outside = ofBoot.filter(
     ({ ring }) => ring.index > (lastInCluster?.index ?? -1),
   );

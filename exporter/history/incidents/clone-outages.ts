@@ -43,7 +43,7 @@ export function traceClones(
   timeline: readonly ClusterEvent[],
 ): readonly CloneTrace[] {
   if (resources.length === 0) return [];
-  const eventsByResource = groupByKeys([...timeline].reverse(), (event) =>
+  const eventsByResource = groupByKeys(timeline.toReversed(), (event) =>
     'resource' in event ? [event.resource] : isNodeDeparture(event) ? resources : [],
   );
   return resources.map((resource) =>

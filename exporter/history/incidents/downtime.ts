@@ -203,13 +203,11 @@ export class ServiceDowntimeCalculator {
         // resource at all.
         const isComplete = event.time > evictedUntil;
         const mayEndLater = event.kind !== 'quorum' && isComplete;
-        const firstRecovery = recoveries
-          .filter(
-            (recovery) =>
-              recovery.time >= start &&
-              (mayEndLater || incidentEvents.includes(recovery)),
-          )
-          .at(-1);
+        const firstRecovery = recoveries.findLast(
+          (recovery) =>
+            recovery.time >= start &&
+            (mayEndLater || incidentEvents.includes(recovery)),
+        );
         const mayBeginEarlier = event.kind === 'failed' && event.task === 'monitor';
         const beginning = { start, isObserved, mayBeginEarlier };
         const unmeasured = { ...beginning, end: start };
@@ -338,9 +336,7 @@ function hasFailedOverFromMissingNode(
 ): boolean {
   if (!isNodeDeparture(event) || !wasMissedAfterTimeout(event)) return false;
   // Pacemaker truncates times to whole seconds, so a quick failover can precede the departure.
-  const recovery = recoveries
-    .filter(({ time }) => time >= event.time - detectionMs)
-    .at(-1);
+  const recovery = recoveries.findLast(({ time }) => time >= event.time - detectionMs);
   return (
     recovery !== undefined &&
     recovery.time < (event.until ?? Infinity) &&
@@ -401,7 +397,7 @@ const omitsTime = (interval: Interval, all: readonly Interval[]): boolean =>
 function measureUnionMs(intervals: readonly Interval[]): number {
   let totalMs = 0;
   let coveredUntil = 0;
-  for (const { start, end } of [...intervals].sort((a, b) => a.start - b.start)) {
+  for (const { start, end } of intervals.toSorted((a, b) => a.start - b.start)) {
     totalMs += Math.max(0, end - Math.max(start, coveredUntil));
     coveredUntil = Math.max(coveredUntil, end);
   }

@@ -116,7 +116,7 @@ function groupTitleDepartures(
     (a, b) => rank(a) - rank(b) || a.time - b.time,
   );
   return Array.from(groupBy(worst, getPhrase).values(), (group) =>
-    [...group].sort((a, b) => a.time - b.time),
+    group.toSorted((a, b) => a.time - b.time),
   );
 }
 

@@ -159,8 +159,7 @@ function findLastQuorateRing(
     first &&
     rings
       .slice(0, first.index)
-      .filter((ring) => ring.quorate && ringsShareABootId(ring, first))
-      .at(-1)
+      .findLast((ring) => ring.quorate && ringsShareABootId(ring, first))
   );
 }
 

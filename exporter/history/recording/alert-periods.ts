@@ -142,9 +142,9 @@ export class AlertPeriodRecorder {
   }
 
   get #previousBootEndedAt(): number {
-    const last = this.#store.localRecords
-      .filter((record) => record.bootId !== bootId)
-      .at(-1);
+    const last = this.#store.localRecords.findLast(
+      (record) => record.bootId !== bootId,
+    );
     return last ? last.startedAt + last.durationMs : Infinity;
   }
 }

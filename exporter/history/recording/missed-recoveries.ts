@@ -10,7 +10,7 @@ export const MAX_STATUS_DELAY_MS = 30_000;
 const findOpenOutages = memoizeByObjectIdentity(
   (timeline: readonly ClusterEvent[]): ReadonlyMap<string, number> => {
     const times = new Map<string, number>();
-    for (const event of [...timeline].reverse())
+    for (const event of timeline.toReversed())
       for (const id of listAffectedResourceIds(event)) {
         if (['started', 'promoted', 'available'].includes(event.kind)) times.delete(id);
         else times.set(id, event.time);

@@ -9,7 +9,7 @@ const KEPT_SHARE = 0.75;
 export function findLastPositionToPrune(
   records: readonly MembershipRecord[],
 ): number | undefined {
-  const newestFirst = [...records].sort((a, b) => b.position - a.position);
+  const newestFirst = records.toSorted((a, b) => b.position - a.position);
   return (
     findFirstExcess(newestFirst, 1) &&
     findFirstExcess(newestFirst, KEPT_SHARE)?.position

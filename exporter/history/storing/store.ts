@@ -115,9 +115,7 @@ export class HistoryStore {
           : record,
       );
     }
-    const previous = this.localRecords
-      .filter((record) => record.bootId !== bootId)
-      .at(-1);
+    const previous = this.localRecords.findLast((record) => record.bootId !== bootId);
     this.#clockSteps = new ClockStepDetector(
       previous && previous.startedAt + previous.durationMs,
     );

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findUnappliedConfigKeys } from '../../../exporter/collectors/config/config-drift.ts';
 import { parseCorosyncConf } from '../../../exporter/collectors/config/config-parser.ts';
@@ -54,7 +54,7 @@ async function loadInCorosync(text: string): Promise<CmapSettings> {
 test('the drift between two files is the difference between their cmaps', {
   timeout,
 }, async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     settingsArbitrary,
     fc.array(editArbitrary, { minLength: 1, maxLength: 5 }),
     fc.tuple(styleArbitrary, styleArbitrary),
@@ -98,7 +98,7 @@ test('a syntax error is reported if and only if Corosync reports one', {
     ],
     ...['key: a # b', 'totem.extra: x', `#${'x'.repeat(400)}`, `#${'x'.repeat(600)}`],
   ];
-  const files = fc.sample(fc.tuple(settingsArbitrary, styleArbitrary, fc.nat()), {
+  const files = await fc.sample(fc.tuple(settingsArbitrary, styleArbitrary, fc.nat()), {
     seed,
     numRuns: 4 * numRuns,
   });

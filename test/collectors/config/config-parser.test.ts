@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   findChangedAddresses,
@@ -39,15 +39,15 @@ const [node1, node2] = [
   'nodeid: 2, ring0_addr: 192.0.2.2',
 ];
 
-test('every way to write the same settings gives the same keys', () => {
+test('every way to write the same settings gives the same keys', async () => {
   const property = fc.property(settingsArbitrary, styleArbitrary, (settings, style) => {
     const parsed = parseCorosyncConf(formatConfig(settings, style), false);
     expect(selectFileKeys(parsed)).toEqual(selectFileKeys(toCmap(settings)));
   });
-  fc.assert(property, { seed: 64, numRuns: scaleRuns(200) });
+  await fc.assert(property, { seed: 64, numRuns: scaleRuns(200) });
 });
 
-test('exactly the edited keys are reported', () => {
+test('exactly the edited keys are reported', async () => {
   const edits = fc.array(editArbitrary, { maxLength: 3 });
   const property = fc.property(
     settingsArbitrary,
@@ -59,10 +59,10 @@ test('exactly the edited keys are reported', () => {
       expect([...drift].sort()).toEqual(listDifferences(before, after));
     },
   );
-  fc.assert(property, { seed: 64, numRuns: scaleRuns(300) });
+  await fc.assert(property, { seed: 64, numRuns: scaleRuns(300) });
 });
 
-test('any text gives a short list of names', () => {
+test('any text gives a short list of names', async () => {
   const words = [
     'totem {',
     'interface {',
@@ -77,7 +77,7 @@ test('any text gives a short list of names', () => {
     const running = { ...describeRunning(toCmap(TWO_NODES)), isCorosync2 };
     expect(findUnappliedConfigKeys(parts.join('\n'), running)).not.toContain('');
   });
-  fc.assert(property, { seed: 64, numRuns: scaleRuns(500) });
+  await fc.assert(property, { seed: 64, numRuns: scaleRuns(500) });
   const many = Array.from({ length: 1000 }, (_, i) => `exec_${i}: 1`);
   const drift = findDrift(section('totem', ...many, 'netmtu: 1400'), {});
   expect([drift.length, drift[0]]).toEqual([32, 'netmtu']);

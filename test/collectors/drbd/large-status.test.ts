@@ -1,5 +1,5 @@
 import { readFileSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { parseDrbdResource } from '../../../exporter/collectors/drbd/parse.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
@@ -40,13 +40,13 @@ const readMonitoredState = () =>
     readers: [new DrbdStatusReader(helperOutputFile, procDrbdFile)],
   }).read();
 
-test('a file of many pieces yields every resource, whatever its names and layout', () => {
+test('a file of many pieces yields every resource, whatever its names and layout', async () => {
   const name = fc.oneof(
     fc.string({ unit: 'grapheme' }),
     fc.constant('},{"name": "\n['),
   );
   const inputs = fc.tuple(fc.array(name, { minLength: 1 }), fc.nat(70_000), fc.nat(2));
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, ([someNames, preambleLength, indent]) => {
       const names = Array.from(
         { length: 200 },

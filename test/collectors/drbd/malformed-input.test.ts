@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
@@ -20,7 +20,7 @@ function renderAllOutputs(helperOutput: string): string {
   return runCheckNow(state).output + renderPageText(state) + JSON.stringify(samples);
 }
 
-test('arbitrary text in place of the status produces well-formed output', () => {
+test('arbitrary text in place of the status produces well-formed output', async () => {
   const parts = [
     ...['[', ']', '{', '}', '"', ',', ': ', '\n', '"name"', '"devices"', 'null', '1'],
     ...[
@@ -40,7 +40,7 @@ test('arbitrary text in place of the status produces well-formed output', () => 
       fc.string({ unit: 'binary', maxLength: 3 }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (chosen) => {
       expect(renderAllOutputs(chosen.join(''))).not.toMatch(/undefined|NaN|\[object/);
     }),
@@ -48,7 +48,7 @@ test('arbitrary text in place of the status produces well-formed output', () => 
   );
 });
 
-test('arbitrary names, states and numbers produce well-formed output', () => {
+test('arbitrary names, states and numbers produce well-formed output', async () => {
   const valid = JSON.stringify([
     buildDrbdResource({ node2: { connection: 'Connecting', outOfSync: 1 }, node3: {} }),
   ]);
@@ -63,7 +63,7 @@ test('arbitrary names, states and numbers produce well-formed output', () => {
           : fc.nat({ max: 2 ** 50 }),
       ),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(change, ([{ 0: old, index }, value]) => {
       const rest = valid.slice(index + old.length);
       const output = `\n${valid.slice(0, index)}${JSON.stringify(value)}${rest}`;

@@ -1,5 +1,5 @@
 import { endianness } from 'node:os';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readLocalInterfacesOfLinks } from '../../../exporter/collectors/links/link-interfaces.ts';
 import { findLocalLinkFault } from '../../../exporter/collectors/links/local-faults.ts';
@@ -148,7 +148,7 @@ test('a bond has slow LACP only in mode 802.3ad', () => {
   expect(findSlowBonds('active-backup 1', 'slow 0')).toEqual([undefined, undefined]);
 });
 
-test('an address is assigned to the interface of its subnet, whatever else the kernel lists', () => {
+test('an address is assigned to the interface of its subnet, whatever else the kernel lists', async () => {
   const property = fc.property(fc.ipV4(), fc.string(), (address, noise) => {
     const [table] = Object.values(routes(`eth0 ${address.replace(/\d+$/, '0')}`));
     const files = {
@@ -160,7 +160,7 @@ test('an address is assigned to the interface of its subnet, whatever else the k
       [],
     ]);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 const trie = (address: string): Files => ({

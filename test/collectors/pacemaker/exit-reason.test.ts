@@ -39,13 +39,13 @@ test.each([
 const isControl = (codePoint: number): boolean =>
   codePoint < 0x20 || (codePoint >= 0x7f && codePoint <= 0x9f);
 
-test('any text that is written as numeric references is decoded exactly once', () => {
+test('any text that is written as numeric references is decoded exactly once', async () => {
   const codePoint = oneof(
     integer({ min: 0, max: 0xff }),
     integer({ min: 0x100, max: 0xd7ff }),
     integer({ min: 0xe000, max: 0x10_ffff }),
   );
-  assert(
+  await assert(
     property(array(tuple(codePoint, constantFrom(10, 16))), (characters) => {
       const escaped = characters.map(
         ([code, radix]) => `&#${radix === 16 ? 'x' : ''}${code.toString(radix)};`,
@@ -59,7 +59,7 @@ test('any text that is written as numeric references is decoded exactly once', (
   );
 });
 
-test('no input throws, or leaves a control character or half a surrogate pair', () => {
+test('no input throws, or leaves a control character or half a surrogate pair', async () => {
   const unit = constantFrom(
     '&#',
     '&#x',
@@ -74,7 +74,7 @@ test('no input throws, or leaves a control character or half a surrogate pair', 
     'amp',
     '\t',
   );
-  assert(
+  await assert(
     property(string({ unit, maxLength: 40, size: 'max' }), (text) => {
       expect(parseExitReason(text)).not.toMatch(/[\p{Cc}\p{Surrogate}]/u);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
@@ -80,7 +80,7 @@ test('only the selected node attributes are kept', () => {
   ]);
 });
 
-test('damaged XML yields a state with nodes, or no state, but never an exception', () => {
+test('damaged XML yields a state with nodes, or no state, but never an exception', async () => {
   const text = readRecordedXml('bundle-status');
   const damaged = fc
     .tuple(fc.nat(text.length), fc.nat(60), fc.string({ unit: 'binary' }))
@@ -107,7 +107,7 @@ test('damaged XML yields a state with nodes, or no state, but never an exception
       expect(state === undefined || state.nodes.length > 0).toBe(true);
     },
   );
-  fc.assert(property, { seed: 20, numRuns: scaleRuns(500) });
+  await fc.assert(property, { seed: 20, numRuns: scaleRuns(500) });
 });
 
 test('an anti-colocation records the roles that it applies to, in both directions', () => {

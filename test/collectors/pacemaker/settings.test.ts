@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
@@ -166,7 +166,7 @@ pythonTest("the helper publishes only the durations in sbd's file", () => {
   ).toEqual({ isDiskless: false, startDelaySeconds: 120 });
 });
 
-test('any text parses to a duration or to nothing, and equal durations agree', () => {
+test('any text parses to a duration or to nothing, and equal durations agree', async () => {
   const property = fc.property(fc.string(), fc.nat(9999), (text, minutes) => {
     expect(parsePacemakerDurationSeconds(text) ?? 0).toBeGreaterThanOrEqual(0);
     expect(parseSbdFileTimeouts(text) ?? parseCrmVerifyErrors(text)).toBeUndefined();
@@ -174,5 +174,5 @@ test('any text parses to a duration or to nothing, and equal durations agree', (
       parsePacemakerDurationSeconds(`${60 * minutes}`),
     );
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
 import { assessState, file, formatHelperOutput, started, status } from './pve.ts';
 
-test('malformed files are either parsed or reported as unresponsive, and never throw', () => {
+test('malformed files are either parsed or reported as unresponsive, and never throw', async () => {
   const names = [
     ...Object.keys(status({})),
     'ha/resources.cfg',
@@ -34,5 +34,5 @@ test('malformed files are either parsed or reported as unresponsive, and never t
       else expect(state).toBe('silent');
     },
   );
-  fc.assert(property, { seed: 1, numRuns: scaleRuns(300) });
+  await fc.assert(property, { seed: 1, numRuns: scaleRuns(300) });
 });

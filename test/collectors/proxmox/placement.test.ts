@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
@@ -97,7 +97,7 @@ test('the helper publishes what restricts a guest to its node, but no secret', a
   const otherLines = fc.array(
     fc.constantFrom(...secrets, 'scsi9: ceph:vm-1-disk-9,serial=secret', 'agent: 1'),
   );
-  const noise = fc.sample(fc.tuple(otherLines, otherLines), {
+  const noise = await fc.sample(fc.tuple(otherLines, otherLines), {
     seed: 1,
     numRuns: 10 * lines.length,
   });

@@ -5,7 +5,7 @@ import type { PastRelease } from '../../support/releases.ts';
 import { isUp, testRemoval, testUpgrades } from './lifecycle.ts';
 import { Machine } from './machine.ts';
 import { findPackage } from './releases.ts';
-import { step } from './steps.ts';
+import { assertMatch, step } from './steps.ts';
 import type { Suite, Variant } from './systems.ts';
 
 const HISTORY_FILE = join('/var/lib/corosync-exporter', 'story');
@@ -17,13 +17,14 @@ export async function testDeb(
   release: PastRelease,
 ): Promise<void> {
   console.log(`The deb on ${suite}`);
-  const machine = new Machine(suite, variant);
+  const machine = new Machine(suite, variant, { keepsDebianNodejs: true });
   try {
     machine.copy(findPackage('deb'), '/root/exporter.deb');
     machine.copy(findPackage('deb', release), '/root/earlier.deb');
     await machine.boot();
     const install = 'apt-get install --yes /root/exporter.deb';
     const remove = 'apt-get remove --yes corosync-exporter';
+    await testNodejsUpgrade(machine, install);
     await testUpgrades(machine, {
       install: 'apt-get install --yes /root/earlier.deb',
       upgrade: install,
@@ -107,4 +108,18 @@ export async function testDeb(
   } finally {
     await machine.destroy();
   }
+}
+
+/** Upgrades a node whose earlier release runs on Debian's Node.js, and purges the package. */
+async function testNodejsUpgrade(machine: Machine, upgrade: string): Promise<void> {
+  machine.sh('apt-get install --yes /root/earlier.deb');
+  await step("apt refuses the upgrade with Debian's Node.js", () =>
+    assertMatch(machine.sh(`! ${upgrade} 2>&1`), /Depends: nodejs \(>= 26\)/),
+  );
+  await step('the earlier release keeps running', () => isUp(machine));
+  machine.sh(`apt-get install --yes /root/nodejs.deb && ${upgrade}`);
+  await step('the upgrade succeeds after that of Node.js', () =>
+    machine.get('/metrics').includes(`node_version="${process.versions.node}"`),
+  );
+  machine.sh('apt-get purge --yes corosync-exporter');
 }

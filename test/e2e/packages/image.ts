@@ -14,6 +14,8 @@ import { testServing } from './serving.ts';
 import { assertMatch, run, step } from './steps.ts';
 
 const CA_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
+/** Only the image of Node.js gets it, so that the Dockerfile must install it too. */
+const INSTALL_LIBATOMIC = 'apt-get update && apt-get install --yes libatomic1';
 
 /**
  * Builds the unchanged Dockerfile, and runs the image against a real Corosync. The two base
@@ -65,12 +67,14 @@ export async function testImage(): Promise<void> {
     writeFileSync(`${directory}/Debian`, 'FROM scratch\nADD rootfs.tar /\n');
     writeFileSync(
       `${directory}/Node`,
-      `FROM ${debian}\nADD node /\nENV NODE_EXTRA_CA_CERTS=${CA_CERTIFICATES}\n`,
+      `FROM ${debian}\nRUN ${INSTALL_LIBATOMIC}\nADD node /\nENV NODE_EXTRA_CA_CERTS=${CA_CERTIFICATES}\n`,
     );
     build('-t', debian, '-f', `${directory}/Debian`, directory);
     build(
+      '--network',
+      'host',
       '-t',
-      'docker.io/library/node:24-bookworm-slim',
+      'docker.io/library/node:26-bookworm-slim',
       '-f',
       `${directory}/Node`,
       directory,

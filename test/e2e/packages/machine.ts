@@ -10,7 +10,12 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { run, step } from './steps.ts';
-import { installSystem, type Suite, type Variant } from './systems.ts';
+import {
+  buildNodejsPackage,
+  installSystem,
+  type Suite,
+  type Variant,
+} from './systems.ts';
 
 /** A Debian system in a directory, booted by systemd-nspawn as an unprivileged container. */
 export class Machine {
@@ -19,7 +24,7 @@ export class Machine {
   #nspawn: ChildProcess | undefined;
   #initPid = '';
 
-  constructor(suite: Suite, variant: Variant) {
+  constructor(suite: Suite, variant: Variant, { keepsDebianNodejs = false } = {}) {
     const system = installSystem(suite, variant);
     this.root = mkdtempSync(join(tmpdir(), 'corosync-exporter-debian-'));
     this.#cgroups = ['', 'systemd/', 'unified/']
@@ -27,6 +32,9 @@ export class Machine {
       .filter((directory) => existsSync(`${directory}cgroup.procs`))
       .map((directory) => directory + basename(this.root));
     run('cp', '--archive', `${system}/.`, this.root);
+    this.copy(buildNodejsPackage(), '/root/nodejs.deb');
+    if (!keepsDebianNodejs)
+      run('chroot', this.root, 'dpkg', '--install', '/root/nodejs.deb');
   }
 
   /** Copies a file of the host into the machine. */

@@ -25,9 +25,13 @@ const STUBS: Readonly<Record<string, string>> = {
   libstdcxx: 'libstdc++.so.6(GLIBCXX_3.4.25)(64bit)',
   python3: '/usr/bin/python3',
   systemd: '/usr/bin/systemctl',
-  nodejs16: 'nodejs(engine) = 16.20.2 /usr/bin/node',
+  nodejs24: 'nodejs(engine) = 24.21.0 nodejs = 1:24.21.0 /usr/bin/node',
 };
-const SUPPORTED_NODEJS = { nodejs22: 'nodejs(engine) = 22.16.0 /usr/bin/node' };
+/** What a supported Node.js provides: NodeSource's for dnf, and a distribution's for zypper. */
+const SUPPORTED_NODEJS = {
+  dnf: 'nodejs = 2:26.0.0 /usr/bin/node',
+  zypper: 'nodejs(engine) = 26.0.0 /usr/bin/node',
+} as const;
 
 /** The commands of docs/install.md, without prompts. A package file follows `install`. */
 const PACKAGE_MANAGERS = {
@@ -64,17 +68,14 @@ export async function testRpm(
     machine.sh("mkdir -p /etc/rpm && echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros");
     addRepository(machine);
     publishStubs(machine, STUBS);
-    await step(`${manager} refuses the package with Node.js 16`, () =>
-      assertMatch(
-        machine.sh(`! ${commands.upgrade} 2>&1`),
-        /nodejs\(engine\) >= 18\.19/,
-      ),
+    await step(`${manager} refuses the package with Node.js 24`, () =>
+      assertMatch(machine.sh(`! ${commands.upgrade} 2>&1`), /nodejs\(engine\) >= 26/),
     );
 
-    publishStubs(machine, SUPPORTED_NODEJS);
+    publishStubs(machine, { nodejs26: SUPPORTED_NODEJS[manager] });
     machine.sh(`${refresh} && ${commands.upgrade}`);
     await step(`${manager} installs the dependencies`, () =>
-      machine.sh('rpm --query corosynclib nodejs22 systemd python3'),
+      machine.sh('rpm --query corosynclib nodejs26 systemd python3'),
     );
     await step('the exporter is connected', () => isUp(machine));
     await step('doctor finds no fault', () =>

@@ -10,7 +10,7 @@ export type Suite = 'bookworm' | 'trixie';
 export type Variant = 'minimal' | 'full' | 'pcs' | 'qdevice';
 
 const MINIMAL =
-  'ca-certificates,systemd,systemd-sysv,dbus,procps,curl,adduser,corosync,nodejs,libstdc++6';
+  'ca-certificates,systemd,systemd-sysv,dbus,procps,curl,adduser,corosync,nodejs,libatomic1,libstdc++6';
 const PACKAGES: Readonly<Record<Variant, string>> = {
   minimal: MINIMAL,
   pcs: `${MINIMAL},pacemaker,pacemaker-cli-utils,iproute2,pcs`,
@@ -41,6 +41,14 @@ export function cache(name: string, fill: (directory: string) => void): string {
   fill(partial);
   renameSync(partial, directory);
   return directory;
+}
+
+/** Returns the path of a .deb with a supported Node.js, which replaces that of Debian. */
+export function buildNodejsPackage(): string {
+  const directory = cache(`nodejs-${process.versions.node}`, (target) =>
+    run('bash', 'test/e2e/packages/nodejs-deb', join(target, 'nodejs.deb')),
+  );
+  return join(directory, 'nodejs.deb');
 }
 
 /** Installs a Debian system on first use, and returns its root directory. Boot only copies. */

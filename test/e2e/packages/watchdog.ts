@@ -18,7 +18,7 @@ export async function testWatchdog(suite: Suite): Promise<void> {
     machine.sh(`systemctl show corosync-exporter --value -p ${property}`).trim();
   const expectNoRestart = async (fault: string) => {
     const pid = show('MainPID');
-    for (const end = Date.now() + FAULT_DURATION_MS; Date.now() < end; ) {
+    for (const end = Date.now() + FAULT_DURATION_MS; Date.now() < end;) {
       machine.get('/metrics');
       await sleep(5_000);
     }

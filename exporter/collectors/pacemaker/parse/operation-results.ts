@@ -85,9 +85,8 @@ export function dropMigrationSourceFromDuplicates(
   if (duplicates.length === 0) return resource;
   const remaining = duplicates.filter(
     (node) =>
-      getOperations(id, node)
-        .filter(({ task }) => task !== 'stop')
-        .at(-1)?.task !== 'migrate_to',
+      getOperations(id, node).findLast(({ task }) => task !== 'stop')?.task !==
+      'migrate_to',
   );
   return { ...resource, duplicates: remaining.length > 1 ? remaining : [] };
 }
@@ -154,7 +153,7 @@ function readRole({
 const sortByResultTime = (
   operations: readonly OperationHistoryAttributes[],
 ): OperationHistoryAttributes[] =>
-  [...operations].sort((a, b) => readTime(a) - readTime(b));
+  operations.toSorted((a, b) => readTime(a) - readTime(b));
 
 /**
  * Gives the instances of a promotable resource the roles that their monitors have found, where

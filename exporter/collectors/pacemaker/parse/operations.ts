@@ -54,7 +54,7 @@ export interface ResourceOperationHistory {
 /** Returns a copy of the events, sorted from the newest to the oldest. */
 export const sortNewestFirst = (
   events: readonly ResourceManagerEvent[],
-): ResourceManagerEvent[] => [...events].sort((a, b) => b.time - a.time);
+): ResourceManagerEvent[] => events.toSorted((a, b) => b.time - a.time);
 
 /** Reads the section `node_history` of crm_mon's root element. */
 export function readResourceHistories(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { describeLinkQualityFault } from '../../../../exporter/collectors/links/quality/describe.ts';
 import { listLinkQualityFaults } from '../../../../exporter/collectors/links/quality/faults.ts';
@@ -277,7 +277,7 @@ test('the report of a healthy node does not change with its measurements', () =>
   expect(one).toEqual(other);
 });
 
-test('any link quality in a received report is rejected, or gives faults with valid figures', () => {
+test('any link quality in a received report is rejected, or gives faults with valid figures', async () => {
   const state = buildMeasuredCluster(atNode(2, { ...LOSSY, ...delay(50) }), PROXMOX);
   const orJunk = (valid: fc.Arbitrary<unknown>) =>
     fc.oneof(
@@ -307,7 +307,7 @@ test('any link quality in a received report is rejected, or gives faults with va
     isolations: figure,
   });
   let accepted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(orJunk(wireLinks), (links) => {
       const report = decodePeerGroupMessage(
         JSON.stringify({ quorate: true, links }),

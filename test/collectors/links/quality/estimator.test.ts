@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LinkQualityEstimator } from '../../../../exporter/collectors/links/quality/estimator.ts';
 import type { MeasuredLinkQuality } from '../../../../exporter/model/link-quality.ts';
@@ -117,9 +117,9 @@ test('steady loss has its ratio, and stops recurring three minutes after the rep
   expect(link.advanceQuietly(420).lossRatio).toBe(0);
 });
 
-test('pings that are in flight at any of the readings are not losses', () => {
+test('pings that are in flight at any of the readings are not losses', async () => {
   const inFlightAtEachReading = fc.array(fc.nat(3), { minLength: 5, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(inFlightAtEachReading, (counts) => {
       const link = new SimulatedLink();
       for (const [index, count] of [...counts, 0].entries())
