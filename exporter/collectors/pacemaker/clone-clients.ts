@@ -198,7 +198,8 @@ function isTiedToNodes(resource: PacemakerResource, nodes: readonly string[]): b
   const serving = listInstancesServingClients(resource);
   const affected = serving.filter(({ node }) => nodes.includes(node));
   return (
-    !resource.disabled &&
+    // Pacemaker does not stop an unmanaged resource.
+    !(resource.disabled && resource.managed) &&
     affected.length > 0 &&
     (resource.isUnique === true || affected.length === serving.length)
   );

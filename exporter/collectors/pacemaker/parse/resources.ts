@@ -12,7 +12,10 @@ import {
 type Inherited = Pick<
   PacemakerResource,
   'group' | 'clone' | 'bundle' | 'promotable' | 'isUnique' | 'disabled'
->;
+> & {
+  /** Whether no target-role can start it: in a disabled bundle, or with stop-all-resources. */
+  readonly mustStop: boolean;
+};
 
 /** The agents of the resources that Pacemaker creates implicitly for a bundle. */
 const BUNDLE_AGENT_TYPES = new Set(['docker', 'podman', 'rkt', 'remote', 'IPaddr2']);
@@ -67,7 +70,7 @@ export function readResources(
 } {
   const resources = new Map<string, PacemakerResource>();
   const ownerIds = new Map<string, string>();
-  const topLevel = { promotable: false, disabled: areAllDisabled };
+  const topLevel = { promotable: false, disabled: false, mustStop: areAllDisabled };
   for (const [element, inherited] of walkResources(section, topLevel)) {
     const resource = readResource(element, inherited, hosts);
     const earlier = resources.get(resource.id);
@@ -109,6 +112,8 @@ const inheritFrom = (
   promotable: outer.promotable || isCrmMonTrue(attributes.multi_state),
   isUnique: tagName === 'clone' ? isCrmMonTrue(attributes.unique) : outer.isUnique,
   disabled: outer.disabled || isCrmMonTrue(attributes.disabled),
+  mustStop:
+    outer.mustStop || (tagName === 'bundle' && isCrmMonTrue(attributes.disabled)),
 });
 
 function readResource(
@@ -125,7 +130,7 @@ function readResource(
   const owner = BUNDLE_AGENT_TYPES.has(type) ? bundle : undefined;
   const id = owner ?? stripCloneInstanceNumber(attributes.id);
   const hasRole = isPromotedRole(attributes.role) || isUnpromotedRole(attributes.role);
-  const { disabled, disabledBy } = readTargetRole(id, attributes, inherited.disabled);
+  const { disabled, disabledBy } = readTargetRole(id, attributes, inherited);
   const { active, duplicates, starting } = readPlacement(element, agent, hosts);
   // With thousands of resources, spreading these parts into the result would be slow.
   return {
@@ -153,11 +158,15 @@ function readResource(
 function readTargetRole(
   id: string,
   { target_role: targetRole, locked_to: lockedTo }: XmlElement['attributes'],
-  isParentDisabled: boolean,
+  parent: Inherited,
 ): Pick<PacemakerResource, 'disabled' | 'disabledBy'> {
   if (lockedTo)
     return { disabled: true, disabledBy: { kind: 'locked', name: lockedTo } };
-  const disabled = isParentDisabled || targetRole?.toLowerCase() === 'stopped';
+  const role = targetRole?.toLowerCase();
+  // A resource's own target-role wins over that of its group or clone.
+  const isWanted = role === 'started' || isPromotedRole(targetRole);
+  const disabled =
+    parent.mustStop || role === 'stopped' || (parent.disabled && !isWanted);
   const isRestricted = disabled || isUnpromotedRole(targetRole);
   return {
     disabled,
