@@ -86,8 +86,6 @@ export function loadGrafana(name: string): Grafana {
     localStorage: {},
     addEventListener() {},
   });
-  if (!('navigator' in globalThis))
-    Object.assign(globalThis, { navigator: { languages: ['en'] } });
   const data = requireUiTool(name);
   const transformers = new Set<{ id: string }>(
     Object.values(data.standardTransformers),
@@ -95,7 +93,9 @@ export function loadGrafana(name: string): Grafana {
   data.standardTransformersRegistry.setInit(() =>
     Array.from(transformers, (transformation) => ({
       id: transformation.id,
-      transformation,
+      // Grafana 13 loads a transformation on demand.
+      transformation:
+        name === '@grafana/data' ? async () => transformation : transformation,
     })),
   );
   const theme = data.createTheme();

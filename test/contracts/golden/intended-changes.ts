@@ -59,6 +59,12 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^lock\//,
     path: /^responses\[\d+\]\.body\.notChecked\[3\]$/,
   },
+  {
+    // The recording precedes the first transition, in which Pacemaker starts both.
+    reason: 'Members with target-role=Started are wanted, also in a stopped group',
+    scenario: /^pacemaker\/disabled-group$/,
+    path: /^(metrics\.(pacemaker_resource_condition.*"(fs|vip)"|corosync_(health_check|exporter_(problem|alert|sent_bytes_total)))|api\.(status\.(health|services|checks)|history\.incidents))/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */
