@@ -72,6 +72,14 @@ test('an address that is disabled, but runs unmanaged, pages when its instance f
 });
 
 test.each([
+  [
+    'a group, against started defaults,',
+    { resources: stoppedGroup(primitive('vip')), defaults: started },
+  ],
+  [
+    'a clone, against started defaults,',
+    { resources: clone('vip-clone', primitive('vip'), stopped), defaults: started },
+  ],
   ['stop-all-resources', { resources: vip, options: { 'stop-all-resources': 'true' } }],
   [
     'the first member of a stopped group',
