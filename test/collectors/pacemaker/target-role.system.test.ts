@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { clone, group, primitive, Scheduler } from './scheduler.ts';
 
 // A resource's own target-role wins over that of its group or clone, and over the defaults.
@@ -37,6 +38,14 @@ const overrides = [
 test.each([
   ...overrides,
   ['a stopped clone', { resources: clone('vip-clone', vip, stopped) }],
+  [
+    'a started member before it, in a stopped group,',
+    { resources: stoppedGroup(primitive('fs', { meta: started }), vip) },
+  ],
+  [
+    'a stopped member after it, in a stopped group,',
+    { resources: stoppedGroup(vip, primitive('app')) },
+  ],
 ])('a started resource with %s pages when it is down', (_, definition) => {
   const cluster = new Scheduler(definition);
   expect(cluster.runCommand('crm_mon -1r')).toMatch(/Started:? .*node/);
@@ -93,4 +102,40 @@ test.each([
   const cluster = new Scheduler(definition);
   expect(cluster.runCommand('crm_mon -1r')).not.toMatch(/Started:? .*node/);
   expect(cluster.assess().problems.filter(({ labels }) => labels.resource)).toEqual([]);
+});
+
+const behindStoppedMember = stoppedGroup(primitive('fs'), vip);
+const bans = ['node1', 'node2']
+  .map(
+    (node) => `<rsc_location id="${node}" rsc="g" node="${node}" score="-INFINITY"/>`,
+  )
+  .join('');
+
+test.each([
+  ['in an opt-in cluster', { options: { 'symmetric-cluster': 'false' } }],
+  ['that is banned from all nodes', { constraints: bans }],
+])('a stopped group %s is disabled, although a later member is started', (_, more) => {
+  const cluster = new Scheduler({ resources: behindStoppedMember, ...more });
+  expect(cluster.getStatus('g')).toMatchObject({ level: 'off', text: 'disabled' });
+  expect(listPages(cluster)).toEqual([]);
+});
+
+test('a stopped group is disabled without a simulation, although a later member is started', () => {
+  const cluster = new Scheduler({ resources: behindStoppedMember });
+  const status = cluster.runCommand('crm_mon --output-as=xml --inactive');
+  expect(parsePacemakerStatus(status)?.resources).toMatchObject([
+    { id: 'fs', disabled: true },
+    { id: 'vip', disabled: true },
+  ]);
+});
+
+test('a started member pages if the disabled member before it runs unmanaged', () => {
+  const cluster = new Scheduler({ resources: group('g', primitive('fs'), vip) });
+  cluster.runCommand('crm_resource -r fs --meta -p is-managed -v false');
+  cluster.runCommand(`cibadmin --modify --xml-text '${stoppedGroup()}'`);
+  cluster.settle();
+  expect(cluster.runCommand('crm_mon -1r')).toMatch(/vip.*Started node/);
+  for (const node of ['node1', 'node2']) cluster.exceedFailCount('vip', node);
+  cluster.settle();
+  expect(listPages(cluster)).toEqual(['PacemakerResourceDown g']);
 });

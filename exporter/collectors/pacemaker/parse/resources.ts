@@ -13,7 +13,10 @@ type Inherited = Pick<
   PacemakerResource,
   'group' | 'clone' | 'bundle' | 'promotable' | 'isUnique' | 'disabled'
 > & {
-  /** Whether no target-role can start it: in a disabled bundle, or with stop-all-resources. */
+  /**
+   * Whether no target-role can start it: with stop-all-resources, in a disabled bundle, or after a
+   * member that stops with its disabled group.
+   */
   readonly mustStop: boolean;
 };
 
@@ -83,16 +86,35 @@ export function readResources(
 /** Yields each `resource` element: one per clone instance, and one per part of a bundle. */
 function* walkResources(
   parent: XmlElement | undefined,
-  inherited: Inherited,
+  outer: Inherited,
 ): Generator<readonly [XmlElement, Inherited]> {
+  let inherited = outer;
   for (const element of listChildren(parent)) {
     const { tagName } = element;
     if (tagName === 'replica') yield* walkResources(element, inherited);
     else if (tagName !== 'resource')
       yield* walkResources(element, inheritFrom(element, inherited));
-    else if (isConfiguredOrBlocked(element)) yield [element, inherited];
+    else if (isConfiguredOrBlocked(element)) {
+      yield [element, inherited];
+      // A member needs those before it. crm_mon does not show if a group has turned that off.
+      if (parent?.tagName === 'group' && stopsWithParent(element.attributes, outer))
+        inherited = { ...outer, mustStop: true };
+    }
   }
 }
+
+/** Whether a resource is disabled together with its parent, and does not keep running unmanaged. */
+const stopsWithParent = (
+  { target_role: targetRole, managed, active }: XmlElement['attributes'],
+  parent: Inherited,
+): boolean =>
+  parent.disabled &&
+  !overridesStoppedParent(targetRole) &&
+  (isCrmMonTrue(managed) || !isCrmMonTrue(active));
+
+/** A resource's own target-role wins over that of its group or clone. */
+const overridesStoppedParent = (targetRole: XmlAttributeValue): boolean =>
+  targetRole?.toLowerCase() === 'started' || isPromotedRole(targetRole);
 
 /** A deleted resource matters only if it cannot stop, which keeps its node from shutting down. */
 const isConfiguredOrBlocked = ({ attributes }: XmlElement): boolean =>
@@ -162,11 +184,10 @@ function readTargetRole(
 ): Pick<PacemakerResource, 'disabled' | 'disabledBy'> {
   if (lockedTo)
     return { disabled: true, disabledBy: { kind: 'locked', name: lockedTo } };
-  const role = targetRole?.toLowerCase();
-  // A resource's own target-role wins over that of its group or clone.
-  const isWanted = role === 'started' || isPromotedRole(targetRole);
   const disabled =
-    parent.mustStop || role === 'stopped' || (parent.disabled && !isWanted);
+    parent.mustStop ||
+    targetRole?.toLowerCase() === 'stopped' ||
+    (parent.disabled && !overridesStoppedParent(targetRole));
   const isRestricted = disabled || isUnpromotedRole(targetRole);
   return {
     disabled,
