@@ -15,6 +15,8 @@ import { readHistoryFile } from './lab-history.ts';
 
 const longTest = test.runIf(process.env.ALL_CASES);
 const TOLERANCE_SECONDS = 2;
+/** libqb dates Pacemaker's log by the kernel's coarse clock, which lags by up to two ticks. */
+const LOG_CLOCK_LAG_MS = 20;
 const WAIT = { timeout: 120_000, interval: 500 };
 
 const nvpair = (name: string, value: string) =>
@@ -71,7 +73,7 @@ async function waitForLogLine(pattern: RegExp, since: number) {
           })),
       )
       .sort((a, b) => a.time - b.time)
-      .find(({ time }) => time >= since);
+      .find(({ time }) => time >= since - LOG_CLOCK_LAG_MS);
   if (!(await pollUntil(() => find() !== undefined, WAIT.timeout, WAIT.interval)))
     throw new Error(`Pacemaker did not log ${pattern}`);
   return find() as { readonly nodeid: number; readonly time: number };
