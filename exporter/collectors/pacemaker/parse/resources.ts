@@ -14,8 +14,8 @@ type Inherited = Pick<
   'group' | 'clone' | 'bundle' | 'promotable' | 'isUnique' | 'disabled'
 > & {
   /**
-   * Whether no target-role can start it: with stop-all-resources, in a disabled bundle, or after a
-   * member that stops with its disabled group.
+   * Whether no target-role can start the resource: with stop-all-resources, in a disabled bundle,
+   * or after a member that stops with its disabled group.
    */
   readonly mustStop: boolean;
 };
@@ -96,7 +96,8 @@ function* walkResources(
       yield* walkResources(element, inheritFrom(element, inherited));
     else if (isConfiguredOrBlocked(element)) {
       yield [element, inherited];
-      // A member needs those before it. crm_mon does not show if a group has turned that off.
+      // A member of a group needs the earlier members. crm_mon does not show the exception: a group
+      // with both ordered=false and collocated=false.
       if (parent?.tagName === 'group' && stopsWithParent(element.attributes, outer))
         inherited = { ...outer, mustStop: true };
     }
