@@ -73,9 +73,7 @@ export class CephLoad {
 
   async #waitForProgress(): Promise<void> {
     const [writes, samples] = [this.#writes, this.#samples];
-    if (
-      !(await pollUntil(() => this.#writes > writes && this.#samples > samples, 60_000))
-    )
+    if (!(await pollUntil(() => this.#writes > writes && this.#samples > samples)))
       throw new Error('The Ceph client makes no progress');
   }
 

@@ -81,11 +81,7 @@ export async function startClusterStack(
     for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
     // A starting crm_mon can miss a change, which then stays hidden until the next one.
     for (const exporter of site.exporters)
-      await exporter.scrapeUntil(
-        ({ value }) => value('pacemaker_up') === 1,
-        300_000,
-        500,
-      );
+      await exporter.scrapeUntil(({ value }) => value('pacemaker_up') === 1);
   }
   return site;
 }

@@ -27,7 +27,7 @@ export async function startCpgClients(
         servedSeconds.add(Number(message.split(' ')[1]));
     });
   }
-  if (!(await pollUntil(() => servedSeconds.size >= 3, 60_000)))
+  if (!(await pollUntil(() => servedSeconds.size >= 3)))
     throw new Error('The CPG clients get no messages through');
   const start = Math.ceil(Date.now() / 1000);
   return () => {

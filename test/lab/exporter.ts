@@ -1,8 +1,14 @@
-import type { ChildProcess, SpawnOptions } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lab } from './lab.ts';
+import {
+  collectOutput,
+  PIPED_SPAWN_OPTIONS,
+  POLL_INTERVAL_MS,
+  pollUntil,
+  WAIT_TIMEOUT_MS,
+} from './processes.ts';
 import { buildRelease, currentBuild, type Release } from './releases.ts';
 
 /** The path of the exporter's executable, as `npm run build` creates it. */
@@ -71,6 +77,7 @@ export class Exporter {
       incompleteLine = lines.pop() ?? '';
       this.logLines.push(...lines);
     });
+    lab.addLog(`node${nodeid}: exporter ${this.process.pid}`, () => this.logLines);
   }
 
   /**
@@ -86,9 +93,7 @@ export class Exporter {
       ({ nodeid }) =>
         new Exporter(lab, nodeid, createOptions(lab, nodeid), [], releases[nodeid - 1]),
     );
-    // On a busy machine, frequent requests would take the CPU time that the exporters need to start.
-    for (const exporter of exporters)
-      await exporter.scrapeUntil(seesAllPeers(lab), 300_000, 500);
+    for (const exporter of exporters) await exporter.scrapeUntil(seesAllPeers(lab));
     return exporters;
   }
 
@@ -96,7 +101,11 @@ export class Exporter {
   async scrape(path = '/metrics'): Promise<Scrape> {
     const args = ['-s', '--max-time', '30', '-w', '\n%{time_total}'];
     const url = `localhost:15405${path}`;
-    const { stdout, code } = await this.#lab.exec(this.nodeid, 'curl', [...args, url]);
+    // curl needs only the node's network. Mounting its files would cost more than the request.
+    const network = `--net=/run/netns/${this.#lab.node(this.nodeid).namespace}`;
+    const { stdout, code } = await collectOutput(
+      spawn('nsenter', [network, 'curl', ...args, url], PIPED_SPAWN_OPTIONS),
+    );
     if (code !== 0)
       throw new Error(
         `The exporter on node${this.nodeid} is not responding:\n${this.logLines.join('\n')}`,
@@ -113,16 +122,15 @@ export class Exporter {
   /** Scrapes until the condition holds, and returns that scrape. Throws on timeout. */
   async scrapeUntil(
     condition: (scrape: Scrape) => boolean,
-    timeoutMs = 120_000,
-    intervalMs = 50,
+    timeoutMs = WAIT_TIMEOUT_MS,
+    intervalMs = POLL_INTERVAL_MS,
   ): Promise<Scrape> {
-    const deadline = Date.now() + timeoutMs;
     let last: Scrape | undefined;
-    while (Date.now() < deadline) {
+    const isMet = async (): Promise<boolean> => {
       last = await this.scrape().catch(() => undefined);
-      if (last && condition(last)) return last;
-      await sleep(intervalMs);
-    }
+      return last !== undefined && condition(last);
+    };
+    if (await pollUntil(isMet, timeoutMs, intervalMs)) return last as Scrape;
     const mainSeries = last?.body
       .split('\n')
       .filter((line) => /^corosync_(up|down|library_c|quorum|sync|member)/.test(line));

@@ -2,6 +2,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CorosyncNode } from './corosync-node.ts';
+import { LabLogs } from './lab-logs.ts';
 import {
   createLabState,
   detachLab,
@@ -57,6 +58,7 @@ export class Lab {
   readonly #state: LabState;
   readonly #children = new Set<ChildProcess>();
   readonly #failures: string[] = [];
+  #logs?: LabLogs;
 
   private constructor(state: LabState) {
     this.#state = state;
@@ -80,6 +82,7 @@ export class Lab {
   }: LabOptions): Promise<Lab> {
     removeOrphanedLabs();
     const lab = new Lab(createLabState({ ...options, links }));
+    lab.#logs = new LabLogs(lab.name, lab.directory);
     try {
       createNetwork(lab.#state);
       const hosts = lab.nodes.map(
@@ -210,7 +213,7 @@ export class Lab {
       actual = JSON.stringify(await this.readMembership(nodeid));
       return actual === expected;
     };
-    if (!(await pollUntil(isReached, 120_000)))
+    if (!(await pollUntil(isReached)))
       throw new Error(`node${nodeid}: expected ${expected}, but found ${actual}`);
   }
 
@@ -218,13 +221,18 @@ export class Lab {
   async waitForQuorum(nodeid: number): Promise<void> {
     const isQuorate = async (): Promise<boolean> =>
       (await this.readMembership(nodeid))?.quorate === true;
-    if (!(await pollUntil(isQuorate, 120_000)))
+    if (!(await pollUntil(isQuorate)))
       throw new Error(`node${nodeid} did not become quorate`);
   }
 
   /** Keeps the lab running after this process exits, until `down` is called for it. */
   detach(): void {
     detachLab(this.#state);
+  }
+
+  /** Adds a log that is not in a file to those that a failed test prints. */
+  addLog(title: string, readLines: () => readonly string[]): void {
+    this.#logs?.add(title, readLines);
   }
 
   /** Notes a failure that was seen in the background. `down` throws it. */
@@ -234,6 +242,7 @@ export class Lab {
 
   /** Kills the lab's processes, and removes its network and files. It can be called twice. */
   async down(): Promise<void> {
+    this.#logs?.close();
     removeLab(this.#state);
     // Waits for Node.js to reap the killed children.
     await pollUntil(() => this.#children.size === 0, 2000);

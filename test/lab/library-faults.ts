@@ -43,5 +43,5 @@ export async function killCorosyncDuringCall(
   // Nothing shows when the request has been sent.
   await sleep(100);
   process.kill(Number(pid), 'SIGKILL');
-  await pollUntil(() => lab.node(nodeid).pid === undefined, 60_000);
+  await pollUntil(() => lab.node(nodeid).pid === undefined);
 }

@@ -5,6 +5,15 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+/** How long a wait lasts, unless it includes a delay of the product or of the cluster. */
+export const WAIT_TIMEOUT_MS = 60_000;
+
+/**
+ * The pause between two attempts of a wait. Most attempts start a process, so a shorter pause
+ * would take CPU time from the cluster that the test is waiting for.
+ */
+export const POLL_INTERVAL_MS = 250;
+
 /** The output and exit status of a command. */
 export interface CommandResult {
   /** The exit status, or null if a signal or the timeout killed the command. */
@@ -42,18 +51,19 @@ export async function collectOutput(
   }
 }
 
-/** Polls until the condition holds. Returns false on timeout. */
+/**
+ * Polls until the condition holds. Returns false on timeout. The pauses begin short, and double
+ * until they reach `intervalMs`.
+ */
 export async function pollUntil(
   condition: () => boolean | Promise<boolean>,
-  timeoutMs: number,
-  intervalMs = 20,
+  timeoutMs = WAIT_TIMEOUT_MS,
+  intervalMs = POLL_INTERVAL_MS,
 ): Promise<boolean> {
-  for (
-    const deadline = Date.now() + timeoutMs;
-    !(await condition());
-    await sleep(intervalMs)
-  ) {
+  const deadline = Date.now() + timeoutMs;
+  for (let pauseMs = intervalMs / 8; !(await condition()); pauseMs *= 2) {
     if (Date.now() > deadline) return false;
+    await sleep(Math.min(pauseMs, intervalMs));
   }
   return true;
 }

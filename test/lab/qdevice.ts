@@ -31,7 +31,7 @@ export async function startQnetd(lab: Lab, nodeid: number): Promise<void> {
   lab.spawn(nodeid, 'sh', ['-c', command], { stdio: 'ignore' });
   const isListening = async (): Promise<boolean> =>
     (await lab.exec(nodeid, 'ss', ['-ltn'])).stdout.includes(':5403');
-  if (!(await pollUntil(isListening, 60_000)))
+  if (!(await pollUntil(isListening)))
     throw new Error('corosync-qnetd is not listening');
 }
 
@@ -42,7 +42,7 @@ export async function startExternalQnetd(lab: Lab): Promise<void> {
   lab.spawnOutside('sh', ['-c', command], { stdio: 'ignore' });
   const isListening = async (): Promise<boolean> =>
     (await collectOutput(lab.spawnOutside('ss', ['-ltn']))).stdout.includes(':5403');
-  if (!(await pollUntil(isListening, 60_000)))
+  if (!(await pollUntil(isListening)))
     throw new Error('corosync-qnetd is not listening');
 }
 

@@ -4,7 +4,12 @@ import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import type * as Library from '../../src/index.ts';
 import type { Lab } from './lab.ts';
-import { pollUntil } from './processes.ts';
+import {
+  collectOutput,
+  PIPED_SPAWN_OPTIONS,
+  pollUntil,
+  WAIT_TIMEOUT_MS,
+} from './processes.ts';
 
 const LIBRARY_PATH = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
 
@@ -26,7 +31,7 @@ declare global {
 /** Waits until a function that `runOnNode` has started calls `ready()`. */
 export async function waitUntilReady(lab: Lab, nodeid: number): Promise<void> {
   const file = join(lab.node(nodeid).runDir, 'ready');
-  if (!(await pollUntil(() => existsSync(file), 60_000)))
+  if (!(await pollUntil(() => existsSync(file))))
     throw new Error(`node${nodeid} is not ready`);
   rmSync(file);
 }
@@ -43,12 +48,15 @@ export async function runOnNode<Args extends unknown[], Result>(
   ...args: Args
 ): Promise<Result> {
   const input = [LIBRARY_PATH, String(task), serialize(args).toString('base64')];
-  const { code, stdout, stderr } = await lab.exec(nodeid, process.execPath, [
-    '--input-type=module',
-    '-e',
-    RUNNER_SCRIPT,
-    ...input,
-  ]);
+  const { code, stdout, stderr } = await collectOutput(
+    lab.spawn(
+      nodeid,
+      process.execPath,
+      ['--input-type=module', '-e', RUNNER_SCRIPT, ...input],
+      PIPED_SPAWN_OPTIONS,
+    ),
+    WAIT_TIMEOUT_MS,
+  );
   if (code !== 0) throw new Error(`exit status ${code}: ${stderr}`);
   return deserialize(Buffer.from(stdout, 'base64'));
 }

@@ -4,8 +4,11 @@ import { join } from 'node:path';
 import type { Lab } from './lab.ts';
 import { listNamespaceProcesses } from './network.ts';
 import { getPacemakerDirectory, Pacemaker } from './pacemaker.ts';
-import { pollUntil, readProcFile } from './processes.ts';
+import { pollUntil, readProcFile, WAIT_TIMEOUT_MS } from './processes.ts';
 import { currentBuild } from './releases.ts';
+
+/** A new cluster waits for dc-deadtime, 20 s by default, before it elects its controller. */
+const START_TIMEOUT_MS = 20_000 + WAIT_TIMEOUT_MS;
 
 /** Starts Pacemaker on all nodes, with the group `web`, which prefers node1, and a clone. */
 export async function startPacemakerWithResources(lab: Lab): Promise<Pacemaker[]> {
@@ -30,7 +33,7 @@ export async function startPacemakerWithResources(lab: Lab): Promise<Pacemaker[]
   for (const command of commands) {
     const succeeds = async (): Promise<boolean> =>
       (await lab.exec(1, 'sh', ['-c', command])).code === 0;
-    if (!(await pollUntil(succeeds, 300_000, 1_000)))
+    if (!(await pollUntil(succeeds, START_TIMEOUT_MS, 1_000)))
       throw new Error(`Pacemaker did not accept: ${command}`);
   }
   return pacemakers;
@@ -49,7 +52,7 @@ export async function waitForResources(lab: Lab): Promise<void> {
   const areRunning = async (): Promise<boolean> =>
     (await countInstances('nginx')) === 1 &&
     (await countInstances('everywhere')) === lab.nodes.length;
-  if (await pollUntil(areRunning, 300_000, 1_000)) return;
+  if (await pollUntil(areRunning, START_TIMEOUT_MS, 1_000)) return;
   const { stdout, stderr } = await lab.exec(1, 'sh', [
     '-c',
     `crm_mon --one-shot --inactive
