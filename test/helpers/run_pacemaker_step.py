@@ -8,8 +8,10 @@
 import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../helpers'))
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../..')
+# The tests start this script hundreds of times, and compiling the helper takes longer than most steps.
+sys.pycache_prefix = os.path.join(ROOT, 'node_modules/.cache/python')
+sys.path.insert(0, os.path.join(ROOT, 'helpers'))
 from pacemaker_status.prediction import serialize_findings  # noqa: E402
 from pacemaker_status.reboot import RebootSimulation  # noqa: E402
 from pacemaker_status.redact import redact_configuration  # noqa: E402

@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
@@ -91,6 +91,11 @@ const buildCib = ({ nodes = 2, ...parts }: ClusterDefinition): string => {
 
 const sections =
   'summary,options,nodes,resources,attributes,bans,tickets,failures,failcounts,operations';
+
+/** The interpreter itself. A wrapper, such as that of pyenv, takes longer than most steps. */
+const PYTHON = execFileSync('python3', ['-c', 'import sys; print(sys.executable)'], {
+  encoding: 'utf8',
+}).trim();
 
 /** Runs one step of pacemaker-status on the files in the working directory. */
 const HELPER_STEP = resolve('test/helpers/run_pacemaker_step.py');
@@ -215,7 +220,7 @@ export class Scheduler {
   }
 
   #runHelper(...args: readonly string[]): string {
-    const { status, stdout, stderr } = this.#run('python3', [HELPER_STEP, ...args]);
+    const { status, stdout, stderr } = this.#run(PYTHON, [HELPER_STEP, ...args]);
     if (status !== 0) throw new Error(stderr);
     return stdout;
   }
