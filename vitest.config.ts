@@ -1,25 +1,27 @@
 import { defaultExclude, defineConfig } from 'vitest/config';
+import { TAGS } from './test/groups/tags.ts';
+import { POLL_INTERVAL_MS, WAIT_TIMEOUT_MS } from './test/lab/processes.ts';
 import { LongFilesFirstSequencer } from './test/support/sequencer.ts';
 
 const withoutRoot = {
+  tags: TAGS,
   // On a busy machine, the first test of a file also waits for its imports.
   testTimeout: 120_000,
   hookTimeout: 120_000,
-  expect: { poll: { timeout: 60_000 } },
+  expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
   // An unusual offset reveals code that shows local time instead of UTC.
   env: { TZ: 'Asia/Kathmandu' },
 };
 
 const withRoot = {
-  // Tests wait for conditions. These limits only end what never happens. After
-  // a prediction of Pacemaker has failed, the next one can take six minutes.
+  tags: TAGS,
+  // A test consists of many waits, and each of those ends a failure much sooner.
   testTimeout: 600_000,
   hookTimeout: 600_000,
-  expect: { poll: { timeout: 400_000 } },
+  expect: { poll: { timeout: WAIT_TIMEOUT_MS, interval: POLL_INTERVAL_MS } },
 };
 
 const CAPTURE_LOG = 'test/support/capture-log.ts';
-const LARGE_CLUSTER_TEST = 'test/collectors/pacemaker/large-cluster.system.test.ts';
 
 export default defineConfig({
   test: {
@@ -28,7 +30,7 @@ export default defineConfig({
     sequence: { sequencer: LongFilesFirstSequencer },
     projects: [
       {
-        // Runs anywhere, in about half a minute.
+        // Runs anywhere, in about a minute.
         test: {
           ...withoutRoot,
           name: 'unit',
@@ -36,11 +38,7 @@ export default defineConfig({
           isolate: false,
           setupFiles: ['test/support/reset-worker.ts', CAPTURE_LOG],
           include: ['test/**/*.test.ts'],
-          exclude: [
-            ...defaultExclude,
-            'test/**/*.slow.test.ts',
-            'test/**/*.system.test.ts',
-          ],
+          exclude: [...defaultExclude, 'test/**/*.{slow,tools,system}.test.ts'],
         },
       },
       {
@@ -53,23 +51,17 @@ export default defineConfig({
         },
       },
       {
-        // Root on Debian: real clusters, promtool, Chromium. They mostly wait, so two
-        // cores can run three files at once.
+        // Needs the programs of test/setup, such as promtool and Chromium, but no cluster.
+        test: { ...withRoot, name: 'tools', include: ['test/**/*.tools.test.ts'] },
+      },
+      {
+        // Real clusters. They start after the other projects, which keep all cores busy.
         test: {
           ...withRoot,
           name: 'system',
+          setupFiles: ['test/support/report-lab-failure.ts'],
           include: ['test/**/*.system.test.ts'],
-          exclude: [...defaultExclude, LARGE_CLUSTER_TEST],
           sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        // Times simulations that keep two cores busy, so no other file may run beside it.
-        test: {
-          ...withRoot,
-          name: 'system-alone',
-          include: [LARGE_CLUSTER_TEST],
-          sequence: { groupOrder: 2 },
         },
       },
     ],

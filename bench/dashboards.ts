@@ -1,5 +1,5 @@
 // Measures how long the queries of each dashboard take over seven days, beside those of a Git revision:
-// npm run bench:dashboards -- REVISION [DIRECTORY]
+// npm run bench -- dashboards REVISION [DIRECTORY]
 // The directory keeps the modelled scrapes for the next run, because they take minutes to store.
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
@@ -32,7 +32,7 @@ const VIEW: View = { cluster: 'cluster0', fromSeconds: 0, toSeconds: WEEK_SECOND
 
 const [revision, directory] = process.argv.slice(2);
 if (revision === undefined)
-  throw new Error('Usage: npm run bench:dashboards -- REVISION [DIRECTORY]');
+  throw new Error('Usage: npm run bench -- dashboards REVISION [DIRECTORY]');
 const grafana = loadGrafana('@grafana/data');
 
 /** Constant values would be unrealistically cheap to decode. */

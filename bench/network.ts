@@ -1,6 +1,6 @@
 // Measures what the exporters add to Corosync's network, on real clusters.
 //
-//   npm run bench:network -- [FLAG...] [PART...]
+//   npm run bench -- network [FLAG...] [PART...]
 //
 // Parts: loss, loss-pacemaker, idle. The default is all of them.
 // idle runs in the background, and the others in the given order.

@@ -27,7 +27,7 @@ jobs:
 
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 45
     # The tests need Debian's packages, and root for their network namespaces.
     container:
       image: node:26-bookworm

@@ -1,6 +1,6 @@
 import type { Release } from '../../test/lab/releases.ts';
 
-/** The flags of `npm run bench:network`. */
+/** The flags of `npm run bench -- network`. */
 export interface PartOptions {
   readonly release: Release;
   /** How often the parts with packet loss are repeated. */
@@ -9,7 +9,7 @@ export interface PartOptions {
   readonly idleMinutes: number;
 }
 
-/** One measurement of `npm run bench:network`. */
+/** One measurement of `npm run bench -- network`. */
 export interface Part {
   /** The name on the command line. */
   readonly name: string;

@@ -3,7 +3,7 @@ import type {
   SimulatedNodeOptions,
 } from './exporter-process.ts';
 
-/** One large input of `npm run bench -- --scale`. */
+/** One large input of `npm run bench -- scale`. */
 export interface ScaleScenario {
   /** Selects the scenario on the command line. */
   readonly id: string;

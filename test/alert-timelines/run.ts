@@ -1,4 +1,4 @@
-// npm run test:timelines -- [SEED] [COUNT] [RULE_FILE]
+// npm run soak -- timelines [SEED] [COUNT] [RULE_FILE]
 // Tests the quorum alerts on random timelines. It needs promtool, but no cluster.
 import { type Outcome, testTimelines } from './evaluate.ts';
 import { INTERRUPTED } from './interruptions.ts';

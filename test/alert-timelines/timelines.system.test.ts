@@ -114,22 +114,30 @@ const listInterruptedSeconds = ({ alerts }: Outcome): readonly number[] =>
     .filter(({ name }) => name === INTERRUPTED)
     .map(({ firedAt, resolvedAt }) => resolvedAt - firedAt);
 
+/** Starts losses of 3 to 60 s every `step` seconds of a scrape interval, and expects their warnings. */
+function expectWarningInEachPhase(scrapeInterval: number, step: number): void {
+  const timelines = [3, 17, 30, 60].flatMap((seconds) =>
+    listIds(scrapeInterval / step).map((phase) =>
+      createTimeline([createStall(3, 300 + step * phase, seconds)], {
+        scrapeInterval,
+        offsets: [1, scrapeInterval / 3, scrapeInterval - 1],
+      }),
+    ),
+  );
+  expect(testTimelines(RULES, timelines).map(listInterruptedSeconds)).toEqual(
+    timelines.map(() => [600]),
+  );
+}
+
 test.each([15, 30, 60])(
-  'a loss of 3 to 60 s raises one warning for ten minutes, in any phase of scrapes every %i s',
-  (scrapeInterval) => {
-    const step = process.env.ALL_PHASES ? 1 : scrapeInterval / 5;
-    const timelines = [3, 17, 30, 60].flatMap((seconds) =>
-      listIds(scrapeInterval / step).map((phase) =>
-        createTimeline([createStall(3, 300 + step * phase, seconds)], {
-          scrapeInterval,
-          offsets: [1, scrapeInterval / 3, scrapeInterval - 1],
-        }),
-      ),
-    );
-    expect(testTimelines(RULES, timelines).map(listInterruptedSeconds)).toEqual(
-      timelines.map(() => [600]),
-    );
-  },
+  'a loss of 3 to 60 s raises one warning for ten minutes, in five phases of scrapes every %i s',
+  (scrapeInterval) => expectWarningInEachPhase(scrapeInterval, scrapeInterval / 5),
+);
+
+test.each([15, 30, 60])(
+  'such a loss raises its warning at every second between scrapes every %i s',
+  { tags: 'soak/timelines' },
+  (scrapeInterval) => expectWarningInEachPhase(scrapeInterval, 1),
 );
 
 test.each([

@@ -151,8 +151,9 @@ describe.each(['Quorum', 'Cpg'] as const)('%s', (service) => {
   );
 });
 
-test('16 blocking dispatches get their events in order, beside file access and requests', async () => {
-  const seen = await runOnNode(lab, 1, async ({ Cpg }) => {
+/** Sends 20 messages to each of 16 blocking dispatches, and then closes their connections. */
+const runManyDispatches = () =>
+  runOnNode(lab, 1, async ({ Cpg }) => {
     const { readFile } = process.getBuiltinModule('node:fs/promises');
     const members = [];
     for (let i = 0; i < 16; i += 1) {
@@ -176,12 +177,22 @@ test('16 blocking dispatches get their events in order, beside file access and r
     }
     return { results, closeMs: (performance.now() - startedAt) / members.length };
   });
+
+test('16 blocking dispatches get their events in order, beside file access and requests', async () => {
+  const { results } = await runManyDispatches();
   const received = [...Array(20).keys()];
-  expect(seen.results).toEqual(Array(16).fill({ received, code: CS_ERR_LIBRARY }));
-  expect(seen.closeMs).toBeLessThan(500);
+  expect(results).toEqual(Array(16).fill({ received, code: CS_ERR_LIBRARY }));
 });
 
-test('a dispatch that begins while another is waiting gets its event at once', async () => {
+test('closing a connection ends its blocking dispatch at once', {
+  tags: 'soak/timing',
+}, async () => {
+  expect((await runManyDispatches()).closeMs).toBeLessThan(500);
+});
+
+test('a dispatch that begins while another is waiting gets its event at once', {
+  tags: 'soak/timing',
+}, async () => {
   const fastestMs = await runOnNode(lab, 1, async ({ Quorum }) => {
     const [idle, active] = [await Quorum.connect(), await Quorum.connect()];
     const pause = () => new Promise((resolve) => setTimeout(resolve, 20));

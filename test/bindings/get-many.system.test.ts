@@ -53,7 +53,8 @@ test('getMany() and concurrent get() calls return what corosync-cmapctl has stor
   );
 });
 
-test('getMany() fails soon if Corosync dies while it runs, and returns no earlier values', async () => {
+/** Kills Corosync on node2 during `getMany()`. Returns the error, and how long it took. */
+async function killDuringGetMany() {
   const result = runOnNode(lab, 2, async ({ Cmap, CmapMap }) => {
     const stats = await Cmap.connect(CmapMap.CMAP_MAP_STATS);
     const keys = Array.from({ length: 128 }, () => 'stats.ipcs.global.active');
@@ -69,7 +70,21 @@ test('getMany() fails soon if Corosync dies while it runs, and returns no earlie
   lab.node(2).freeze();
   await lab.node(2).kill();
   const killedAt = performance.now();
-  expect(await result).toBe('cmap_get returned CS_ERR_LIBRARY (2)');
+  const message = await result;
+  const durationMs = performance.now() - killedAt;
+  await lab.node(2).start();
+  await lab.waitForMembership(2, [1, 2]);
+  return { message, durationMs };
+}
+
+test('getMany() fails if Corosync dies while it runs, and returns no earlier values', async () => {
+  const { message } = await killDuringGetMany();
+  expect(message).toBe('cmap_get returned CS_ERR_LIBRARY (2)');
+});
+
+test('getMany() fails soon after Corosync has died', {
+  tags: 'soak/timing',
+}, async () => {
   // The exporter exits if a call on a dead connection takes five seconds.
-  expect(performance.now() - killedAt).toBeLessThan(4_000);
+  expect((await killDuringGetMany()).durationMs).toBeLessThan(4_000);
 });

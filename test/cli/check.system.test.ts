@@ -1,3 +1,5 @@
+// @module-tag soak/timing
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -4,20 +4,18 @@ import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { COMMAND_NAMES, COMMANDS } from '../../exporter/cli/commands.ts';
 import { formatCommandHelp, formatProgramHelp } from '../../exporter/cli/help.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
-import { slowTest } from '../support/quick-run.ts';
 
-slowTest(
-  'COMMAND --help describes that command, even if the configuration is invalid',
-  () => {
-    const args = ['history', '--help', '--config.file=/nonexistent'];
-    expect(spawnSync(EXPORTER_PATH, args, { encoding: 'utf8' })).toMatchObject({
-      status: 0,
-      stdout: expect.stringMatching(
-        /^Usage: corosync-exporter history .*--since=DURATION .*Examples:.*Exit status:\n {2}0 /s,
-      ),
-    });
-  },
-);
+test('COMMAND --help describes that command, even if the configuration is invalid', {
+  tags: 'slow',
+}, () => {
+  const args = ['history', '--help', '--config.file=/nonexistent'];
+  expect(spawnSync(EXPORTER_PATH, args, { encoding: 'utf8' })).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(
+      /^Usage: corosync-exporter history .*--since=DURATION .*Examples:.*Exit status:\n {2}0 /s,
+    ),
+  });
+});
 
 test('the help fits into 80 columns', () => {
   const texts = [formatProgramHelp(), ...COMMAND_NAMES.map(formatCommandHelp)];

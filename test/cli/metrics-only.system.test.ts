@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { readdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import {

@@ -14,7 +14,6 @@ import { renderPage } from '../../exporter/http/status-page/page.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { buildClusterWithUnstableLink } from '../http/status-page/unstable-link.ts';
 import { evaluate } from '../support/evaluate.ts';
-import { slowTest } from '../support/quick-run.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
 const PIPE = { usesColor: false, columns: Infinity, listsAll: false };
@@ -162,21 +161,20 @@ describe('status', () => {
       expect(facts.filter((fact) => !output.includes(fact))).toEqual([]);
   });
 
-  slowTest(
-    'fits a mass failure in a large cluster on one screen, and counts what it omits',
-    () => {
-      const text = formatStatus(buildLargeCluster(), { columns: 100 });
-      expect(text.split('\n').length).toBeLessThanOrEqual(45);
-      expect(text).toMatch(/^ +offline: node7$/m);
-      expect(text).toMatch(/^app-0 and 999 more +on no online node/m);
-      expect(text).toMatch(/^app-\d+ and 1999 more +running/m);
-      expect(text).toContain('Not shown: 999 PacemakerResourceDown');
-      // A thousand critical results do not push out the warning that may explain them.
-      expect(text).toContain('[CorosyncNodeMissing');
-    },
-  );
+  test('fits a mass failure in a large cluster on one screen, and counts what it omits', {
+    tags: 'slow',
+  }, () => {
+    const text = formatStatus(buildLargeCluster(), { columns: 100 });
+    expect(text.split('\n').length).toBeLessThanOrEqual(45);
+    expect(text).toMatch(/^ +offline: node7$/m);
+    expect(text).toMatch(/^app-0 and 999 more +on no online node/m);
+    expect(text).toMatch(/^app-\d+ and 1999 more +running/m);
+    expect(text).toContain('Not shown: 999 PacemakerResourceDown');
+    // A thousand critical results do not push out the warning that may explain them.
+    expect(text).toContain('[CorosyncNodeMissing');
+  });
 
-  slowTest('--all lists every node, service and check', () => {
+  test('--all lists every node, service and check', { tags: 'slow' }, () => {
     const text = formatStatus(buildLargeCluster(), { listsAll: true });
     expect(text).toContain('node31, node32');
     expect(text.match(/^app-\d+ /gm)).toHaveLength(3_000);

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { HistoryJsonV1 } from '../../exporter/http/api/history-v1.ts';

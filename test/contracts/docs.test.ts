@@ -12,7 +12,6 @@ import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
 import { hasFixedValues, readDocumentedValues } from '../support/label-values.ts';
 import { findDeadLinks, linkResolves, listAnchors } from '../support/links.ts';
-import { slowTest } from '../support/quick-run.ts';
 import {
   getReleasedFilePath,
   LATEST_RELEASE,
@@ -157,7 +156,7 @@ test('the exporter serves every page that a dashboard or a rule links to', () =>
   expect(SERVED_DOCS).toEqual(expect.arrayContaining([...new Set(pages)]));
 });
 
-slowTest('the links of the served pages resolve', () => {
+test('the links of the served pages resolve', { tags: 'slow' }, () => {
   const repository = `${JSON.parse(read('package.json')).homepage}/blob/main/`;
   for (const page of SERVED_DOCS.map((name) => `dist/docs/${name}.html`)) {
     const targets = Array.from(read(page).matchAll(/href="(.*?)"/g), ([, href = '']) =>

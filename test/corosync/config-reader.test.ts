@@ -7,7 +7,6 @@ import {
 } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../src/index.ts';
-import { slowTest } from '../support/quick-run.ts';
 import {
   corosync,
   member,
@@ -71,30 +70,29 @@ test('nodes and links remain after a rejected reload', async () => {
   expect(links).toHaveLength(8);
 });
 
-slowTest(
-  'nodes remain after a reload that is rejected while the configuration is being read',
-  async () => {
-    corosync.delayMs = 5;
-    for (let delay = 900; delay < 1_900; delay += 50) {
-      corosync.join([1, 2, 3, 4]);
-      await pass(delay / 1000);
-      corosync.configure({
-        'nodelist.node.1.nodeid': undefined,
-        'config.reload_status': CsError.CS_ERR_INVALID_PARAM,
-      });
-      await pass(5);
-      expect((await read()).configuration?.nodes.map(({ id }) => id)).toEqual([
-        1, 2, 3, 4, 5,
-      ]);
-      corosync.configure({
-        'nodelist.node.1.nodeid': 2,
-        'config.reload_status': CsError.CS_OK,
-      });
-      corosync.join([1, 2, 3, 4, 5]);
-      await pass(5);
-    }
-  },
-);
+test('nodes remain after a reload that is rejected while the configuration is being read', {
+  tags: 'slow',
+}, async () => {
+  corosync.delayMs = 5;
+  for (let delay = 900; delay < 1_900; delay += 50) {
+    corosync.join([1, 2, 3, 4]);
+    await pass(delay / 1000);
+    corosync.configure({
+      'nodelist.node.1.nodeid': undefined,
+      'config.reload_status': CsError.CS_ERR_INVALID_PARAM,
+    });
+    await pass(5);
+    expect((await read()).configuration?.nodes.map(({ id }) => id)).toEqual([
+      1, 2, 3, 4, 5,
+    ]);
+    corosync.configure({
+      'nodelist.node.1.nodeid': 2,
+      'config.reload_status': CsError.CS_OK,
+    });
+    corosync.join([1, 2, 3, 4, 5]);
+    await pass(5);
+  }
+});
 
 test('with UDP, nodes without a nodeid are named after their addresses', async () => {
   corosync.configure({ 'nodelist.node.1.nodeid': undefined });

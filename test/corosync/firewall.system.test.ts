@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useTransport } from '../lab/corosync-conf.ts';
 import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';

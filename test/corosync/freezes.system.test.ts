@@ -5,7 +5,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 
-const FREEZE_COUNT = Number(process.env.FREEZES ?? 3);
 const SCRAPE_DEADLINE_MS = 3_000;
 const LINK = 'corosync_link_connected{node_id="2",node="node2",link="1"}';
 /** The series that only a responding Corosync can confirm. */
@@ -45,42 +44,55 @@ async function startScraping(): Promise<() => Promise<number[]>> {
   };
 }
 
-test(
-  'when Corosync freezes at a random moment, scrapes take less than 3 s and show nothing stale',
-  async () => {
-    const exporter = new Exporter(lab, 1);
-    await exporter.scrapeUntil(({ value }) => value(LINK) === 1);
-    const durationsMs: number[] = [];
-    for (let round = 0; round < FREEZE_COUNT; round += 1) {
-      const stopScraping = await startScraping();
-      await sleep(200 * Math.random());
-      lab.node(1).freeze();
-      // The first scrape meets a read whose probe Corosync has answered before it froze.
-      for (const frozen of [await exporter.scrape(), await exporter.scrape()]) {
-        durationsMs.push(frozen.durationMs);
-        expect(frozen.value('corosync_up')).toBe(0);
-        expect(frozen.body).not.toMatch(CONFIRMED_SERIES);
-      }
-      durationsMs.push(...(await stopScraping()));
-
-      // The calls that hang must not bring back the state from before the freeze.
-      const isLinkUp = round % 2 === 1;
-      await lab.setLink(2, 1, isLinkUp ? 'up' : 'down');
-      lab.node(1).thaw();
-      await exporter.scrapeUntil(({ value, durationMs }) => {
-        durationsMs.push(durationMs);
-        return (
-          value(LINK) === Number(isLinkUp) && value('corosync_membership_members') === 3
-        );
-      }, 60_000);
+/**
+ * Freezes Corosync at random moments, and expects that no scrape shows a stale value. Returns the
+ * duration of each scrape. An even count leaves all links up.
+ */
+async function playFreezes(count: number): Promise<number[]> {
+  const exporter = new Exporter(lab, 1);
+  await exporter.scrapeUntil(({ value }) => value(LINK) === 1);
+  const durationsMs: number[] = [];
+  for (let round = 0; round < count; round += 1) {
+    const stopScraping = await startScraping();
+    await sleep(200 * Math.random());
+    lab.node(1).freeze();
+    // The first scrape meets a read whose probe Corosync has answered before it froze.
+    for (const frozen of [await exporter.scrape(), await exporter.scrape()]) {
+      durationsMs.push(frozen.durationMs);
+      expect(frozen.value('corosync_up')).toBe(0);
+      expect(frozen.body).not.toMatch(CONFIRMED_SERIES);
     }
-    // A probe times out after one second, and the calls that follow it after two.
-    const lateCount = durationsMs.filter((ms) => ms > 1_900).length;
-    const slowestMs = Math.max(...durationsMs);
-    console.log(
-      `${FREEZE_COUNT} freezes, ${durationsMs.length} scrapes; ${lateCount} took about 2 s or more, the slowest ${Math.round(slowestMs)} ms`,
-    );
-    expect(slowestMs).toBeLessThan(SCRAPE_DEADLINE_MS);
-  },
-  60_000 * (FREEZE_COUNT + 1),
-);
+    durationsMs.push(...(await stopScraping()));
+
+    // The calls that hang must not bring back the state from before the freeze.
+    const isLinkUp = round % 2 === 1;
+    lab.setLink(2, 1, isLinkUp ? 'up' : 'down');
+    lab.node(1).thaw();
+    await exporter.scrapeUntil(({ value, durationMs }) => {
+      durationsMs.push(durationMs);
+      return (
+        value(LINK) === Number(isLinkUp) && value('corosync_membership_members') === 3
+      );
+    });
+  }
+  await exporter.stop('SIGTERM');
+  return durationsMs;
+}
+
+test('when Corosync freezes at a random moment, scrapes show nothing stale', async () => {
+  await playFreezes(4);
+});
+
+test('through 50 such freezes, every scrape takes less than 3 s', {
+  tags: 'soak/timing',
+  timeout: 1_800_000,
+}, async () => {
+  const durationsMs = await playFreezes(50);
+  // A probe times out after one second, and the calls that follow it after two.
+  const lateCount = durationsMs.filter((ms) => ms > 1_900).length;
+  const slowestMs = Math.max(...durationsMs);
+  console.log(
+    `${durationsMs.length} scrapes; ${lateCount} took about 2 s or more, the slowest ${Math.round(slowestMs)} ms`,
+  );
+  expect(slowestMs).toBeLessThan(SCRAPE_DEADLINE_MS);
+});

@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { EXPORTER_PATH, Exporter } from '../lab/exporter.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';

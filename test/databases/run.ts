@@ -1,4 +1,4 @@
-// npm run test:databases -- [PATTERN] [--parallel N]
+// npm run soak -- databases [PATTERN] [--parallel N]
 // Plays random faults and planned work on real clusters with a replicated database. The variables
 // SEED, SEQUENCES, STEPS and RELEASE select them and the exporter, and PATTERN selects some by
 // their name, such as "3 postgres".

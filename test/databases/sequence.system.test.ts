@@ -1,8 +1,10 @@
+// @module-tag soak/databases
+
 import { expect, test } from 'vitest';
 import { isRelease } from '../lab/releases.ts';
 import { playSequence } from './sequence.ts';
 
-// Short sequences. npm run test:databases plays many random ones. With RELEASE=1.5.0, those
+// Short sequences. npm run soak -- databases plays many random ones. With RELEASE=1.5.0, those
 // with an address and with PostgreSQL fail.
 
 const { RELEASE = '' } = process.env;

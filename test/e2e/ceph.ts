@@ -1,4 +1,4 @@
-// npm run test:ceph: reboots the nodes of a real Ceph cluster in turn, under write load, as
+// npm run soak -- ceph: reboots the nodes of a real Ceph cluster in turn, under write load, as
 // fast as may-reboot allows.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

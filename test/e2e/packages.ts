@@ -1,5 +1,5 @@
 // Tests the deb and the rpm on Debian 12 and 13 with a booted systemd, the npm package, and
-// the container image: npm run test:packages [-- PART...]
+// the container image: npm run soak -- packages [PART...]
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 
 import { execFileSync } from 'node:child_process';

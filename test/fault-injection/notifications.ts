@@ -1,4 +1,4 @@
-// npm run test:notifications -- [PATTERN] [--parallel N]
+// npm run soak -- notifications [PATTERN] [--parallel N]
 // Prints which notifications an operator receives, and when, with real clusters, a real
 // Prometheus and three real Alertmanagers. notifications/properties.ts lists what must hold.
 import { buildRelease } from '../lab/releases.ts';

@@ -1,4 +1,4 @@
-// npm run test:faults -- [PATTERN] [--parallel N]
+// npm run soak -- faults [PATTERN] [--parallel N]
 // Injects faults into real clusters, and verifies the alerts of a real Prometheus with the
 // shipped rules. With CLOUD=1, the clusters have the long timeouts of a cloud.
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -10,9 +10,8 @@ const STATS_INTERVAL_MS = 1600;
 const SETTLE_TIMEOUT_MS = 240_000;
 
 for (const [name, operations] of Object.entries(sequences))
-  describe.runIf(process.env.ALL_OPERATIONS || name === SHORT_SEQUENCE)(name, () => {
+  describe(name, { tags: name === SHORT_SEQUENCE ? [] : 'soak/harm' }, () => {
     const clusters: AdministeredCluster[] = [];
-    let hasFailed = false;
     beforeAll(async () => {
       for (const hasExporters of [false, true])
         clusters.push(await AdministeredCluster.up(hasExporters));
@@ -33,26 +32,19 @@ for (const [name, operations] of Object.entries(sequences))
       }
     }
 
-    test.for(operations)(
-      '$title',
-      async ({ actions, shows }, { skip, onTestFailed }) => {
-        skip(hasFailed, 'an earlier operation has failed');
-        onTestFailed(() => {
-          hasFailed = true;
-        });
-        await Promise.all(
-          clusters.map(async (cluster) => {
-            cluster.beginOperation();
-            for (const act of actions) await act(cluster);
-          }),
-        );
-        await sleep(STATS_INTERVAL_MS);
-        expect(listCrashes()).toEqual([[], []]);
-        await clusters[1]?.waitForExporters();
-        const { without, withExporters } = await observeEffect(shows);
-        expect(listCrashes()).toEqual([[], []]);
-        expect(without).toMatch(shows);
-        expect(withExporters).toBe(without);
-      },
-    );
+    test.for(operations)('$title', async ({ actions, shows }) => {
+      await Promise.all(
+        clusters.map(async (cluster) => {
+          cluster.beginOperation();
+          for (const act of actions) await act(cluster);
+        }),
+      );
+      await sleep(STATS_INTERVAL_MS);
+      expect(listCrashes()).toEqual([[], []]);
+      await clusters[1]?.waitForExporters();
+      const { without, withExporters } = await observeEffect(shows);
+      expect(listCrashes()).toEqual([[], []]);
+      expect(without).toMatch(shows);
+      expect(withExporters).toBe(without);
+    });
   });

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { afterAll, expect, test } from 'vitest';
 import { bootNodes, cutPower, startClusterStack } from '../lab/cluster-stack.ts';
 import { Lab } from '../lab/lab.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/history
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, test } from 'vitest';
 import {

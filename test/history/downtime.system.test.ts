@@ -1,3 +1,5 @@
+// @module-tag soak/history
+
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -11,9 +13,8 @@ import { startPacemakerHelper } from '../lab/services.ts';
 import { readHistoryFile } from './lab-history.ts';
 
 // Compares the downtime in every node's history with Pacemaker's own log. The tests build on
-// each other. ALL_CASES=1 adds the slower ones.
+// each other.
 
-const longTest = test.runIf(process.env.ALL_CASES);
 const TOLERANCE_SECONDS = 2;
 /** libqb dates Pacemaker's log by the kernel's coarse clock, which lags by up to two ticks. */
 const LOG_CLOCK_LAG_MS = 20;
@@ -45,7 +46,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab?.down());
 afterEach(async ({ task }) => {
-  if (task.result?.state !== 'fail' && !process.env.ALL_CASES) return;
+  if (task.result?.state !== 'fail') return;
   const [history] = await readHistories();
   if (history)
     console.info(formatHistoryText(history, { columns: 120, usesColor: false }));
@@ -221,7 +222,7 @@ test('an upgrade in maintenance mode is no downtime, neither meanwhile nor after
   expect(await readDowntimes()).toEqual([[], [], []]);
 });
 
-longTest('an unmanaged service is down until its monitor succeeds again', async () => {
+test('an unmanaged service is down until its monitor succeeds again', async () => {
   const setManaged = (value: boolean) =>
     run(
       `crm_resource --resource web --meta --set-parameter is-managed --parameter-value ${value}`,
@@ -244,7 +245,7 @@ longTest('an unmanaged service is down until its monitor succeeds again', async 
   await setManaged(true);
 });
 
-longTest('changes to Corosync are listed once', async () => {
+test('changes to Corosync are listed once', async () => {
   await run('corosync-quorumtool -e 4');
   await expectListedOnce('The expected votes were set to 4');
   await run('corosync-quorumtool -e 3');
@@ -263,7 +264,7 @@ longTest('changes to Corosync are listed once', async () => {
   await run('corosync-cfgtool -R');
 });
 
-longTest('a service that cannot start anywhere is an incident', async () => {
+test('a service that cannot start anywhere is an incident', async () => {
   await run(
     `cibadmin --create --scope constraints --xml-text '<rsc_location id="nowhere" rsc-pattern="mail"><rule id="always" score="-INFINITY"><expression id="any" attribute="#uname" operation="defined"/></rule></rsc_location>'`,
   );
@@ -274,7 +275,7 @@ longTest('a service that cannot start anywhere is an incident', async () => {
   await run(`cibadmin --delete --xml-text '<primitive id="mail"/>'`);
 });
 
-longTest('a failed stop is measured from its beginning', async () => {
+test('a failed stop is measured from its beginning', async () => {
   const setStopTimeout = (timeout: string) =>
     run(`cibadmin --modify --xml-text '<op id="stop" timeout="${timeout}"/>'`);
   const id = activeId;
@@ -304,7 +305,7 @@ test('a crash is measured from the moment at which the node stopped', () =>
     return (await waitForStart(now)) - now;
   }));
 
-longTest('a loss of quorum is measured until the next start', () =>
+test('a loss of quorum is measured until the next start', () =>
   expectMeasured(async (now) => {
     await run('crm_attribute --name stonith-enabled --update false');
     lab.partition([1], [2], [3]);
@@ -312,8 +313,7 @@ longTest('a loss of quorum is measured until the next start', () =>
     await waitForLogLine(/Result of stop operation for web/, now);
     lab.heal();
     return (await waitForStart(now)) - time;
-  }),
-);
+  }));
 
 test('the shutdown requests of all nodes are listed, and the downtime outlasts Pacemaker', async () => {
   // The upgrade has caused an earlier request.

@@ -31,6 +31,8 @@ interface Scenario {
   /** The title of the incident, and part of the alert's cause. */
   readonly text: string;
   readonly command: RegExp;
+  /** Whether `npm run test:all` plays the scenario, instead of the soak group. */
+  readonly isInGate?: true;
 }
 
 /** Starts the resource fs on node3, and then lets its monitor fail. */
@@ -72,6 +74,7 @@ const scenarios: Record<string, Scenario> = {
     },
     text: 'node3 was fenced by node[12] after fs failed there',
     command: /journalctl/,
+    isInGate: true,
   },
   'a request': {
     async run(site) {
@@ -128,9 +131,8 @@ async function readAlert(site: ClusterStack, id: number) {
 }
 
 describe.concurrent('the alert and the history of every node explain the fencing after', () => {
-  test.for(Object.entries(scenarios))(
-    '%s',
-    async ([, { run, text, command }], { expect }) => {
+  for (const [name, { run, text, command, isInGate }] of Object.entries(scenarios))
+    test(name, { tags: isInGate ? [] : 'soak/history' }, async ({ expect }) => {
       const lab = await Lab.up({ nodes: 3 });
       try {
         const site = await startClusterStack(lab, { pacemaker: true });
@@ -167,6 +169,5 @@ describe.concurrent('the alert and the history of every node explain the fencing
       } finally {
         await lab.down();
       }
-    },
-  );
+    });
 });

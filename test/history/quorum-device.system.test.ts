@@ -1,3 +1,5 @@
+// @module-tag soak/history
+
 import { afterAll, expect, test } from 'vitest';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';

@@ -11,7 +11,6 @@ import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import type { HaService } from '../../exporter/model/service.ts';
 import { groupBy } from '../../exporter/util/group-by.ts';
-import { slowTest } from '../support/quick-run.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
 const HOUR_MS = 3_600_000;
@@ -56,8 +55,9 @@ const startGuests = (history: EventHistory, guests: readonly string[], time: num
     guests.map((resource) => ({ time, kind: 'started', resource, node: '2' })),
   );
 
-slowTest.each([333, 3_000])(
+test.each([333, 3_000])(
   'a failover of %i guests is counted correctly, and evicts no earlier incident',
+  { tags: 'slow' },
   (count) => {
     const guests = listGuests(count);
     const store = new HistoryStore();

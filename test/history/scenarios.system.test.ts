@@ -1,3 +1,5 @@
+// @module-tag soak/history
+
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import {
   bootNodes,

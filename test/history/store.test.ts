@@ -20,7 +20,7 @@ import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';
 import { log } from '../../exporter/util/log.ts';
-import { scaleRuns, slowTest } from '../support/quick-run.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
@@ -240,7 +240,9 @@ test("a local event reaches a peer once, converted to the peer's clock", () => {
   expect(exchange(receiver, {}, 0).events).toEqual([]);
 });
 
-slowTest('the file stays small after 8,000 events without a restart', async () => {
+test('the file stays small after 8,000 events without a restart', {
+  tags: 'slow',
+}, async () => {
   const path = createStateDir();
   const store = await HistoryStore.open(path);
   const history = new EventHistory({ store });
@@ -446,28 +448,27 @@ test("a peer's record never makes the history look like that of another node", (
   expect(history.timeline).toHaveLength(1);
 });
 
-slowTest(
-  'pruned records are not accepted again from peers, and their departures are kept',
-  () => {
-    vi.useFakeTimers({ toFake: ['Date', 'performance'] });
-    const store = new HistoryStore();
-    const history = new EventHistory({ store });
-    history.setLocalNodeId(1);
-    history.recordMembership(buildEntry(8, [1, 2, 3]));
-    const first = buildPeerRecord(2, 8, [1, 2, 3], 'a');
-    for (let ring = 12; ring < 4_400; ring += 4) {
-      vi.advanceTimersByTime(minute);
-      history.recordMembership(buildEntry(ring, [1, 2]));
-    }
-    exchange(history, { 2: buildSync([first]) }, 0);
-    vi.useRealTimers();
-    const rings = store.records.map(({ position }) => position);
-    expect(Math.min(...rings)).toBeGreaterThan(12);
-    expect(history.timeline.map((event) => describeEvent(event)[0])).toEqual([
-      '3 left unexpectedly',
-    ]);
-  },
-);
+test('pruned records are not accepted again from peers, and their departures are kept', {
+  tags: 'slow',
+}, () => {
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] });
+  const store = new HistoryStore();
+  const history = new EventHistory({ store });
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2, 3]));
+  const first = buildPeerRecord(2, 8, [1, 2, 3], 'a');
+  for (let ring = 12; ring < 4_400; ring += 4) {
+    vi.advanceTimersByTime(minute);
+    history.recordMembership(buildEntry(ring, [1, 2]));
+  }
+  exchange(history, { 2: buildSync([first]) }, 0);
+  vi.useRealTimers();
+  const rings = store.records.map(({ position }) => position);
+  expect(Math.min(...rings)).toBeGreaterThan(12);
+  expect(history.timeline.map((event) => describeEvent(event)[0])).toEqual([
+    '3 left unexpectedly',
+  ]);
+});
 
 test('the per-link events of version 0.5.0 are merged on load, and evict no older events', () => {
   const started = { time: 1, kind: 'started', resource: 'web', node: 'node1' };

@@ -27,7 +27,7 @@ import { createWebServer } from '../../exporter/http/server.ts';
 import type { TargetGroup } from '../../exporter/http/service-discovery.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { log } from '../../exporter/util/log.ts';
-import { scaleRuns, slowTest } from '../support/quick-run.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 vi.mock('node:fs/promises', async (importOriginal) => {
@@ -69,30 +69,28 @@ async function serve(
   return (server.address() as AddressInfo).port;
 }
 
-slowTest(
-  'every check and every link between the served pages of the manual has its target',
-  async () => {
-    const base = `http://127.0.0.1:${await serve()}/docs/`;
-    const pages: Record<string, string> = {};
-    for (const page of SERVED_DOCS)
-      pages[page] = await (await fetch(base + page)).text();
-    const links = Object.entries(pages).flatMap(([page, text]) =>
-      Array.from(text.matchAll(/href="(\w*)#([^"]+)"/g), ([, to, id]) => [
-        to || page,
-        id,
-      ]),
-    );
-    expect(links).toContainEqual(['runbooks', 'end-maintenance']);
-    const targets = [
-      ...links,
-      ['metrics', 'dispatch-error-codes'],
-      ...allChecks.map(({ id }) => ['alerts', id.toLowerCase()]),
-    ];
-    expect(
-      targets.filter(([page = '', id]) => !pages[page]?.includes(` id="${id}"`)),
-    ).toEqual([]);
-  },
-);
+test('every check and every link between the served pages of the manual has its target', {
+  tags: 'slow',
+}, async () => {
+  const base = `http://127.0.0.1:${await serve()}/docs/`;
+  const pages: Record<string, string> = {};
+  for (const page of SERVED_DOCS) pages[page] = await (await fetch(base + page)).text();
+  const links = Object.entries(pages).flatMap(([page, text]) =>
+    Array.from(text.matchAll(/href="(\w*)#([^"]+)"/g), ([, to, id]) => [
+      to || page,
+      id,
+    ]),
+  );
+  expect(links).toContainEqual(['runbooks', 'end-maintenance']);
+  const targets = [
+    ...links,
+    ['metrics', 'dispatch-error-codes'],
+    ...allChecks.map(({ id }) => ['alerts', id.toLowerCase()]),
+  ];
+  expect(
+    targets.filter(([page = '', id]) => !pages[page]?.includes(` id="${id}"`)),
+  ).toEqual([]);
+});
 
 const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
 
@@ -320,30 +318,30 @@ describe('with users', () => {
     );
   });
 
-  slowTest(
-    'rejecting an unknown user takes as long as rejecting a known one',
-    async () => {
-      const port = await serve(
-        `basic_auth_users:\n  prometheus: $2b$10$${hash.slice(4)}\n`,
-      );
-      const fastest = {
-        stranger: Number.POSITIVE_INFINITY,
-        prometheus: Number.POSITIVE_INFINITY,
-      };
-      for (let i = 0; i < 16; i += 1) {
-        const user = i % 2 ? 'stranger' : 'prometheus';
-        const start = performance.now();
-        await login(port, `${user}:wrong`);
-        fastest[user] = Math.min(fastest[user], performance.now() - start);
-      }
-      // Without a hash to check, it would be 50 times faster.
-      expect(fastest.stranger).toBeGreaterThan(fastest.prometheus / 4);
-    },
-  );
+  test('rejecting an unknown user takes as long as rejecting a known one', {
+    tags: 'soak/timing',
+  }, async () => {
+    const port = await serve(
+      `basic_auth_users:\n  prometheus: $2b$10$${hash.slice(4)}\n`,
+    );
+    const fastest = {
+      stranger: Number.POSITIVE_INFINITY,
+      prometheus: Number.POSITIVE_INFINITY,
+    };
+    for (let i = 0; i < 16; i += 1) {
+      const user = i % 2 ? 'stranger' : 'prometheus';
+      const start = performance.now();
+      await login(port, `${user}:wrong`);
+      fastest[user] = Math.min(fastest[user], performance.now() - start);
+    }
+    // Without a hash to check, it would be 50 times faster.
+    expect(fastest.stranger).toBeGreaterThan(fastest.prometheus / 4);
+  });
 });
 
-slowTest.each(['/', '/docs/alerts'])(
+test.each(['/', '/docs/alerts'])(
   '%s has both its own Content-Security-Policy and that of web.yml',
+  { tags: 'slow' },
   async (path) => {
     const port = await serve(
       'http_server_config.headers.Content-Security-Policy: sandbox',
@@ -423,25 +421,29 @@ test('a response does not wait for the request body, and closes the connection',
   }
 });
 
-slowTest.each([
+test.each([
   ['HTTP', ''],
   ['HTTPS', tls],
-])('500 idle connections leave room for a scrape: %s', async (_, text) => {
-  const port = await serve(text);
-  const idle = await Promise.all(
-    Array.from({ length: 500 }, async () => {
-      const socket = connect(port, '127.0.0.1').on('error', () => {});
-      await once(socket, 'connect');
-      return socket;
-    }),
-  );
-  const scrape =
-    text === ''
-      ? fetch(`http://127.0.0.1:${port}/metrics`)
-      : get(port, undefined, '/metrics');
-  await expect(scrape).resolves.toBeDefined();
-  for (const socket of idle) socket.destroy();
-});
+])(
+  '500 idle connections leave room for a scrape: %s',
+  { tags: 'slow' },
+  async (_, text) => {
+    const port = await serve(text);
+    const idle = await Promise.all(
+      Array.from({ length: 500 }, async () => {
+        const socket = connect(port, '127.0.0.1').on('error', () => {});
+        await once(socket, 'connect');
+        return socket;
+      }),
+    );
+    const scrape =
+      text === ''
+        ? fetch(`http://127.0.0.1:${port}/metrics`)
+        : get(port, undefined, '/metrics');
+    await expect(scrape).resolves.toBeDefined();
+    for (const socket of idle) socket.destroy();
+  },
+);
 
 describe('with TLS', () => {
   test('while the disk hangs, connections get the loaded certificate', async () => {

@@ -46,7 +46,9 @@ test('all clients of a page of the manual get the same buffer', async () => {
   expect(new Set(buffers).size).toBe(1);
 });
 
-test('a client that does not read its response is closed within 20 seconds', async () => {
+test('a client that does not read its response is closed within 20 seconds', {
+  tags: 'soak/timing',
+}, async () => {
   // The buffers of a Unix socket do not grow, which would count as progress.
   const path = join(tempDir, 'socket');
   server = express()

@@ -1,4 +1,4 @@
-// npm run test:life-cycle -- [PATTERN] [--parallel N]
+// npm run soak -- life-cycle [PATTERN] [--parallel N]
 // Plays random sequences of a cluster's life on real clusters. The variables SEED, SEQUENCES and
 // RELEASE select them and the exporter, and PATTERN selects some by their number.
 import { createHash } from 'node:crypto';

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';

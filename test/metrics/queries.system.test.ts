@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, seesAllPeers } from '../lab/exporter.ts';

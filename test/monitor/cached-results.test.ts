@@ -1,4 +1,4 @@
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import {
   setSimulatedLinkState,
   simulateLinkPings,
@@ -9,7 +9,6 @@ import {
   type ScrapedClusterMonitor,
 } from '../../exporter/metrics/exposition.ts';
 import { CpgReason, CsError } from '../../src/index.ts';
-import { slowTest } from '../support/quick-run.ts';
 import {
   cluster,
   corosync,
@@ -85,26 +84,25 @@ function createScraperFor(read: ScrapedClusterMonitor['read']): () => Promise<st
   return async () => (await scrape()).join('').replace(/^(process|nodejs)_.*/gm, '');
 }
 
-slowTest(
-  'through all faults, cached metrics equal those that are computed afresh',
-  async () => {
-    const scrapes: { fault: string; state: ClusterState; text: string }[] = [];
-    let state = await read();
-    const scrape = createScraperFor(async () => state);
-    for (const [fault, inject] of Object.entries(FAULTS)) {
-      inject();
-      for (const seconds of [0, 11]) {
-        await pass(seconds);
-        state = await read();
-        scrapes.push({ fault, state: copy(state), text: await scrape() });
-      }
+test('through all faults, cached metrics equal those that are computed afresh', {
+  tags: 'slow',
+}, async () => {
+  const scrapes: { fault: string; state: ClusterState; text: string }[] = [];
+  let state = await read();
+  const scrape = createScraperFor(async () => state);
+  for (const [fault, inject] of Object.entries(FAULTS)) {
+    inject();
+    for (const seconds of [0, 11]) {
+      await pass(seconds);
+      state = await read();
+      scrapes.push({ fault, state: copy(state), text: await scrape() });
     }
-    for (const { fault, state, text } of scrapes)
-      expect(text, fault).toBe(await createScraperFor(async () => state)());
-  },
-);
+  }
+  for (const { fault, state, text } of scrapes)
+    expect(text, fault).toBe(await createScraperFor(async () => state)());
+});
 
-slowTest('a finished snapshot does not change', async () => {
+test('a finished snapshot does not change', { tags: 'slow' }, async () => {
   const snapshots: (readonly [ClusterState, ClusterState])[] = [];
   for (const inject of Object.values(FAULTS)) {
     inject();

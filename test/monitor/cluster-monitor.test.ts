@@ -6,7 +6,6 @@ import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { waitUntil } from '../../exporter/util/deadline.ts';
 import { type CmapMap, CsError } from '../../src/index.ts';
 import { createScraper } from '../support/expose-text.ts';
-import { slowTest } from '../support/quick-run.ts';
 import {
   changes,
   cluster,
@@ -369,7 +368,7 @@ test('each scheduling delay is counted once, even across a reconnect', async () 
   expect(await readPauses()).toEqual([2, undefined]);
 });
 
-slowTest('reading a frozen Corosync does not leak memory', async () => {
+test('reading a frozen Corosync does not leak memory', { tags: 'slow' }, async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const heapAfter = async (reads: number) => {

@@ -144,7 +144,9 @@ test('the exporter notices ten kills of Corosync without a scrape, reconnects, a
   await expect.poll(() => at(2).openFileCount).toBeLessThanOrEqual(openFileCount);
 });
 
-test('with one third of the packets lost, the exporters do not make Corosync use a whole CPU', async () => {
+test('with one third of the packets lost, the exporters do not make Corosync use a whole CPU', {
+  tags: 'soak/corosync',
+}, async () => {
   const match = 'udp dport 5405-5412 numgen random mod 100 < 33 drop';
   await lab.exec(3, 'nft', ['add table inet lab']);
   await lab.exec(3, 'nft', [

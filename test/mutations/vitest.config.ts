@@ -1,4 +1,5 @@
 import { defaultExclude, defineConfig } from 'vitest/config';
+import { TAGS } from '../groups/tags.ts';
 
 // The unit tests whose paths begin with a word of MUTATION_TESTS. Many errors make a test
 // wait forever, so the timeouts are short.
@@ -7,9 +8,11 @@ export default defineConfig({
     testTimeout: 15_000,
     expect: { poll: { timeout: 5_000 } },
     env: { TZ: 'Asia/Kathmandu', QUICK_TESTS: '1' },
+    tags: TAGS,
+    tagsFilter: ['!slow && !soak/*'],
     isolate: false,
     setupFiles: ['test/support/reset-worker.ts'],
     include: process.env.MUTATION_TESTS?.split(' ').map((path) => `${path}*.test.ts`),
-    exclude: [...defaultExclude, 'test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
+    exclude: [...defaultExclude, 'test/**/*.{slow,tools,system}.test.ts'],
   },
 });

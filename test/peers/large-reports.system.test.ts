@@ -1,3 +1,5 @@
+// @module-tag soak/releases
+
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';

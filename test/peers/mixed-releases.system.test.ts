@@ -1,3 +1,5 @@
+// @module-tag soak/releases
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readDepartures } from '../history/lab-history.ts';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';

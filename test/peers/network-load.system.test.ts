@@ -1,3 +1,5 @@
+// @module-tag soak/links
+
 import { test } from 'vitest';
 import { startExporters, withCluster } from '../../bench/network/cluster.ts';
 import {
@@ -12,7 +14,7 @@ import {
 } from '../../bench/network/packet-loss.ts';
 import { startScraping } from '../../bench/scraping.ts';
 
-// `npm run bench:network` has the long versions of these tests.
+// `npm run bench -- network` has the long versions of these tests.
 
 // Chance decides how many membership changes the loss causes, so two runs without exporters
 // differ by a factor of two or more. Exporters that flood the ring send above 200 KB/s.

@@ -10,7 +10,6 @@ import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { listProblems } from '../support/evaluate.ts';
 import { createScraper } from '../support/expose-text.ts';
-import { slowTest } from '../support/quick-run.ts';
 import { pass, read, corosync as receiver, scrape } from '../support/simulation.ts';
 
 // The exporter under test has a Corosync of its own, with one simulated peer. Its messages
@@ -93,11 +92,12 @@ const listLimitProblems = async () =>
     ({ check }) => check.id === 'CorosyncExporterLimitExceeded',
   );
 
-slowTest.each([
+test.each([
   [3_600, 60, 12],
   [600, 2, 2],
 ])(
   'in %i idle seconds with a scrape every %i, the report is only repeated',
+  { tags: 'slow' },
   async (seconds, step, count) => {
     await run(seconds, step);
     expect(sent.length).toBeGreaterThanOrEqual(count - 1);
@@ -106,24 +106,23 @@ slowTest.each([
   },
 );
 
-slowTest(
-  'a repetition that is nearly due follows the message of a peer at once',
-  async () => {
-    setSimulatedLinkState(corosync, 3, 1, false);
-    await pass(2);
-    sent = [];
-    const deliverAndCount = async () => {
-      corosync.deliver(2, peerReport);
-      await pass(0.1);
-      return sent.length;
-    };
-    await pass(260);
-    expect(await deliverAndCount()).toBe(0);
-    await pass(15);
-    expect(await deliverAndCount()).toBe(1);
-    expect(await deliverAndCount()).toBe(1);
-  },
-);
+test('a repetition that is nearly due follows the message of a peer at once', {
+  tags: 'slow',
+}, async () => {
+  setSimulatedLinkState(corosync, 3, 1, false);
+  await pass(2);
+  sent = [];
+  const deliverAndCount = async () => {
+    corosync.deliver(2, peerReport);
+    await pass(0.1);
+    return sent.length;
+  };
+  await pass(260);
+  expect(await deliverAndCount()).toBe(0);
+  await pass(15);
+  expect(await deliverAndCount()).toBe(1);
+  expect(await deliverAndCount()).toBe(1);
+});
 
 test('a changed report is sent at once, and once', async () => {
   setSimulatedLinkState(corosync, 3, 1, false);
@@ -145,29 +144,26 @@ test('an exporter that joins gets the report at the next read, and the history a
   ]);
 });
 
-slowTest(
-  'under packet loss, history waits and trickles, and all of it is sent once afterwards',
-  async () => {
-    lostPings = 2;
-    await run(30);
-    await run(120, 2, pause);
-    expect(listSentPauses()).toEqual([]);
-    await run(60);
-    expect(sent.length).toBeLessThanOrEqual(5);
-    expect(listSentPauses().length).toBeGreaterThan(0);
-    expect(listSentPauses().length).toBeLessThan(60);
-    lostPings = 0;
-    await run(120);
-    expect(listSentPauses()).toHaveLength(60);
-    expect((await read()).events.filter(({ kind }) => kind === 'pause')).toHaveLength(
-      60,
-    );
-    const value = await scrape(createScraper(monitor));
-    expect(
-      value('corosync_exporter_send_deferrals_total{kind="history"}'),
-    ).toBeGreaterThan(50);
-  },
-);
+test('under packet loss, history waits and trickles, and all of it is sent once afterwards', {
+  tags: 'slow',
+}, async () => {
+  lostPings = 2;
+  await run(30);
+  await run(120, 2, pause);
+  expect(listSentPauses()).toEqual([]);
+  await run(60);
+  expect(sent.length).toBeLessThanOrEqual(5);
+  expect(listSentPauses().length).toBeGreaterThan(0);
+  expect(listSentPauses().length).toBeLessThan(60);
+  lostPings = 0;
+  await run(120);
+  expect(listSentPauses()).toHaveLength(60);
+  expect((await read()).events.filter(({ kind }) => kind === 'pause')).toHaveLength(60);
+  const value = await scrape(createScraper(monitor));
+  expect(
+    value('corosync_exporter_send_deferrals_total{kind="history"}'),
+  ).toBeGreaterThan(50);
+});
 
 test('after a membership change, history waits until pings have shown that the links are good', async () => {
   corosync.join([1, 3, 4, 5]);
@@ -202,11 +198,12 @@ test('what a peer was sent shortly before its node left is sent again', async ()
   expect(listSentPauses()).toHaveLength(2);
 });
 
-slowTest.each([
+test.each([
   ['calm', 0, 8 + 60],
   ['troubled', 2, 8 + 2],
 ])(
   'a report that changes all the time stays within the budget of a %s network',
+  { tags: 'slow' },
   async (_, lost, limit) => {
     lostPings = lost;
     await run(30);
@@ -293,25 +290,24 @@ test('nothing is sent or requested during a membership change, whatever the scra
   expect((await read(monitor)).syncing).toBe(false);
 });
 
-slowTest(
-  'a flood of reboot requests stays within the budget of the lock, and is refused',
-  async () => {
-    const multicast = corosync.onMulticast;
-    corosync.onMulticast = (text, group) =>
-      multicast?.(text, group.replace('questions', 'none'));
-    const answers = Array.from({ length: 100 }, () =>
-      monitor.reboots.decide({ node: 'node1', dryRun: true }),
-    );
-    await pass(10);
-    expect(sent.length).toBeGreaterThan(30);
-    expect(sent.length).toBeLessThanOrEqual(60 + 10);
-    await pass(5);
-    expect((await Promise.all(answers)).at(-1)).toMatchObject({
-      yes: false,
-      reason: expect.stringContaining('too many'),
-    });
-  },
-);
+test('a flood of reboot requests stays within the budget of the lock, and is refused', {
+  tags: 'slow',
+}, async () => {
+  const multicast = corosync.onMulticast;
+  corosync.onMulticast = (text, group) =>
+    multicast?.(text, group.replace('questions', 'none'));
+  const answers = Array.from({ length: 100 }, () =>
+    monitor.reboots.decide({ node: 'node1', dryRun: true }),
+  );
+  await pass(10);
+  expect(sent.length).toBeGreaterThan(30);
+  expect(sent.length).toBeLessThanOrEqual(60 + 10);
+  await pass(5);
+  expect((await Promise.all(answers)).at(-1)).toMatchObject({
+    yes: false,
+    reason: expect.stringContaining('too many'),
+  });
+});
 
 test('the metrics count every message and byte', async () => {
   const total = async (name: string) => {

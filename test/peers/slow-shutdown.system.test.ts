@@ -1,3 +1,5 @@
+// @module-tag soak/reboots
+
 // The reboot lock expires while a real Pacemaker waits for a resource to stop. The test
 // shortens the TTL in the exporters' files. With FULL_LOCK_TTL=1, it waits ten minutes.
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @module-tag soak/reboots
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { runMayRebootOnNode } from '../lab/may-reboot.ts';
+import { pollUntil } from '../lab/processes.ts';
 
 const NODE_IDS = [1, 2, 3];
 /** Three concurrent requests cost a denied node eight messages, and its budget is one a second. */
@@ -13,6 +14,7 @@ let exporters: Exporter[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   exporters = await Exporter.startOnAllNodes(lab, createOptionsWithStateDir);
+  await waitUntilReady();
 });
 afterAll(() => lab?.down());
 
@@ -28,9 +30,17 @@ async function startExporter(id: number): Promise<void> {
 
 const stopExporter = (id: number) => exporters[id - 1]?.stop('SIGTERM');
 
+/** Waits until all exporters answer. A request for an unknown node takes no lock. */
+async function waitUntilReady(): Promise<void> {
+  for (const id of NODE_IDS) {
+    const isReady = async () => /Unknown node/.test(await runMayReboot(id, 'node9'));
+    expect(await pollUntil(isReady), `node${id} answers`).toBe(true);
+  }
+}
+
 /** Waits until `may-reboot` with these arguments gives the expected answer on a node. */
 const expectAnswer = (id: number, args: readonly string[], answer: RegExp) =>
-  expect.poll(() => runMayReboot(id, ...args), { timeout: 60_000 }).toMatch(answer);
+  expect.poll(() => runMayReboot(id, ...args)).toMatch(answer);
 
 /** Returns the holder according to a node's /api/v1/status. */
 async function readHolder(id: number): Promise<string | undefined> {
@@ -41,35 +51,38 @@ async function readHolder(id: number): Promise<string | undefined> {
 const expectHolder = (name: string | undefined, ids = NODE_IDS) =>
   expect.poll(() => Promise.all(ids.map(readHolder))).toEqual(ids.map(() => name));
 
-test('exactly one of three concurrent requests is granted, and the denials name the holder', async () => {
+/** Asks on all nodes at once, expects that one gets the lock, and lets that node reboot. */
+async function competeForLock(): Promise<void> {
+  const results = await Promise.all(NODE_IDS.map((id) => runMayReboot(id)));
+  const granted = NODE_IDS.filter((id) =>
+    results[id - 1]?.startsWith(`0 node${id} may reboot.\n`),
+  );
+  expect(granted, results.join('\n')).toHaveLength(1);
+  const [holder = 0] = granted;
+  for (const other of NODE_IDS.filter((id) => id !== holder))
+    expect(results[other - 1]).toMatch(
+      new RegExp(`^1 .*node${holder} holds the reboot lock`),
+    );
+  // A new boot ID releases the lock.
+  lab.node(holder).reboot();
+  await stopExporter(holder);
+  await startExporter(holder);
+  await waitUntilReady();
+}
+
+test(
+  'exactly one of three concurrent requests is granted, and the denials name the holder',
+  competeForLock,
+);
+
+test('ten rounds of concurrent requests each have one winner', {
+  tags: 'soak/reboots',
+}, async () => {
   for (let round = 0; round < 10; round++) {
-    const roundEnd = sleep(ROUND_MS);
-    const results = await Promise.all(NODE_IDS.map((id) => runMayReboot(id)));
-    const granted = NODE_IDS.filter((id) =>
-      results[id - 1]?.startsWith(`0 node${id} may reboot.\n`),
-    );
-    expect(granted, results.join('\n')).toHaveLength(1);
-    const [holder = 0] = granted;
-    for (const other of NODE_IDS.filter((id) => id !== holder))
-      expect(results[other - 1]).toMatch(
-        new RegExp(`^1 .*node${holder} holds the reboot lock`),
-      );
-    // A new boot ID releases the lock.
-    lab.node(holder).reboot();
-    await exporters[holder - 1]?.stop('SIGTERM');
-    exporters[holder - 1] = new Exporter(
-      lab,
-      holder,
-      createOptionsWithStateDir(lab, holder),
-    );
-    // A request for an unknown node shows that an exporter is ready, and takes no lock.
-    for (const id of NODE_IDS)
-      await expect
-        .poll(() => runMayReboot(id, 'node9'), { interval: 100, timeout: 30_000 })
-        .toMatch(/Unknown node/);
-    await roundEnd;
+    await sleep(ROUND_MS);
+    await competeForLock();
   }
-}, 300_000);
+});
 
 test('the lock survives a rolling restart of all exporters, until it is released', async () => {
   await expectAnswer(1, [], /^0 node1 may reboot\.\nThe reboot lock expires at/);
@@ -83,7 +96,9 @@ test('the lock survives a rolling restart of all exporters, until it is released
   await expectHolder(undefined);
 });
 
-test('the lock survives SIGKILL of the last exporter that has not restarted, before it can hand over', async () => {
+test('the lock survives SIGKILL of the last exporter that has not restarted, before it can hand over', {
+  tags: 'soak/reboots',
+}, async () => {
   await expectAnswer(1, [], /^0 /);
   exporters[2]?.process.kill('SIGSTOP');
   for (const id of NODE_IDS.slice(0, 2)) await exporters[id - 1]?.stop('SIGKILL');
@@ -99,7 +114,9 @@ test('the lock survives SIGKILL of the last exporter that has not restarted, bef
   await expectHolder(undefined);
 });
 
-test('a holder that is shutting down blocks the others even without the lock, and a lock for an offline node outlasts its return', async () => {
+test('a holder that is shutting down blocks the others even without the lock, and a lock for an offline node outlasts its return', {
+  tags: 'soak/reboots',
+}, async () => {
   await expectAnswer(1, [], /^0 /);
   await stopExporter(1);
   await exporters[1]?.scrapeUntil((scrape) => !seesAllPeers(lab)(scrape));

@@ -1,3 +1,5 @@
+// @module-tag soak/reboots
+
 import { expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';

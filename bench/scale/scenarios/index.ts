@@ -10,7 +10,7 @@ import { pacemakerScenarios } from './pacemaker.ts';
 import { proxmoxScenarios } from './proxmox.ts';
 import { responsivenessScenarios } from './responsiveness.ts';
 
-/** All scenarios of `npm run bench -- --scale`. */
+/** All scenarios of `npm run bench -- scale`. */
 export const scaleScenarios: readonly ScaleScenario[] = [
   ...pacemakerScenarios,
   ...proxmoxScenarios,

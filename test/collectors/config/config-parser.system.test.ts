@@ -1,3 +1,5 @@
+// @module-tag soak/properties
+
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -17,7 +19,7 @@ import {
 } from './config-generator.ts';
 
 const seed = Number(process.env.DRIFT_SEED ?? 64);
-const numRuns = Number(process.env.DRIFT_RUNS ?? 10);
+const numRuns = Number(process.env.DRIFT_RUNS ?? 200);
 const timeout = 60_000 * numRuns;
 
 let lab: Lab;

@@ -12,7 +12,7 @@ import {
   waitForNextState,
 } from '../../helpers/drbd-status.ts';
 import { listProblems } from '../../support/evaluate.ts';
-import { scaleRuns, slowTest } from '../../support/quick-run.ts';
+import { scaleRuns } from '../../support/quick-run.ts';
 import { decideReboot } from '../../support/reboot.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
@@ -66,8 +66,9 @@ test('a file of many pieces yields every resource, whatever its names and layout
   );
 }, 120_000);
 
-slowTest(
+test(
   "a large status is parsed again after a change of state, but not of DRBD's counters",
+  { tags: 'slow' },
   async () => {
     const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile);
     const publishAndCountParses = async (written: number, peer: object) => {
@@ -147,8 +148,9 @@ test.each([
   },
 );
 
-slowTest(
+test(
   'a mass failure has a limited number of alerts, says so, and loses no problem',
+  { tags: 'slow' },
   async () => {
     writeHelperOutput(buildResources(3_001, { node2: behind, node3: behind }));
     const state = await readMonitoredState();

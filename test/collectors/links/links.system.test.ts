@@ -1,3 +1,5 @@
+// @module-tag soak/timing
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EXPORTER_PATH, Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,3 +1,5 @@
+// @module-tag soak/timing
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RebootAnswer } from '../../../exporter/model/reboot.ts';
 import {

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../../lab/lab.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { Lab } from '../../lab/lab.ts';

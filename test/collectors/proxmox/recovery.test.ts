@@ -9,7 +9,6 @@ import type {
   HaGuest,
   ProxmoxState,
 } from '../../../exporter/collectors/proxmox/state.ts';
-import { slowTest } from '../../support/quick-run.ts';
 import type { Files } from './pve.ts';
 
 /** A cluster in Proxmox's own simulator, and what its HA manager did after each failure. */
@@ -71,38 +70,35 @@ test("the simulation recovers the same guests as Proxmox's own HA manager", () =
   expect(matches).toBe(1348);
 });
 
-slowTest(
-  'a guest that can fail over can do so whatever the load on the other nodes',
-  () => {
-    const buildLoad = (node: string): HaGuest[] =>
-      ['vm:1', 'vm:2', 'vm:3'].map((id) => ({
-        id,
+test('a guest that can fail over can do so whatever the load on the other nodes', {
+  tags: 'slow',
+}, () => {
+  const buildLoad = (node: string): HaGuest[] =>
+    ['vm:1', 'vm:2', 'vm:3'].map((id) => ({
+      id,
+      node,
+      state: 'started',
+      requestedState: 'off',
+      running: true,
+      failedNodes: [],
+      maxRelocate: 1,
+      restrictions: [],
+    }));
+  const blockedByLoad: string[] = [];
+  for (const { name, node, keepsQuorum, state } of listRecordedFailures()) {
+    const ready = [
+      ...simulateRecoveryAfterNodeFailure(node, state, keepsQuorum),
+    ].filter(([, blocker]) => !blocker);
+    for (const { name: busyNode } of state.nodes.filter((each) => each.name !== node)) {
+      const guests = [...state.guests, ...buildLoad(busyNode)];
+      const outcome = simulateRecoveryAfterNodeFailure(
         node,
-        state: 'started',
-        requestedState: 'off',
-        running: true,
-        failedNodes: [],
-        maxRelocate: 1,
-        restrictions: [],
-      }));
-    const blockedByLoad: string[] = [];
-    for (const { name, node, keepsQuorum, state } of listRecordedFailures()) {
-      const ready = [
-        ...simulateRecoveryAfterNodeFailure(node, state, keepsQuorum),
-      ].filter(([, blocker]) => !blocker);
-      for (const { name: busyNode } of state.nodes.filter(
-        (each) => each.name !== node,
-      )) {
-        const guests = [...state.guests, ...buildLoad(busyNode)];
-        const outcome = simulateRecoveryAfterNodeFailure(
-          node,
-          { ...state, guests },
-          keepsQuorum,
-        );
-        for (const [id] of ready)
-          if (outcome.get(id)) blockedByLoad.push(`${name} ${node} ${id}`);
-      }
+        { ...state, guests },
+        keepsQuorum,
+      );
+      for (const [id] of ready)
+        if (outcome.get(id)) blockedByLoad.push(`${name} ${node} ${id}`);
     }
-    expect(blockedByLoad).toEqual([]);
-  },
-);
+  }
+  expect(blockedByLoad).toEqual([]);
+});

@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   bootNodes,

@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test as vitestTest } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { IS_QUICK_RUN } from '../../support/quick-run.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
 /** Whether promtool, which the tests of the rules need, is on the PATH. */
@@ -11,9 +10,6 @@ export const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 /** Declares a test that is skipped without promtool. */
 export const test = vitestTest.skipIf(!hasPromtool);
-
-/** Declares a test that is skipped without promtool, and in a quick run. */
-export const slowTest = vitestTest.skipIf(!hasPromtool || IS_QUICK_RUN);
 
 interface Rule {
   /** Undefined in a recording rule. */

@@ -1,3 +1,5 @@
+// @module-tag soak/integrations
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Alertmanager } from '../../lab/alertmanager.ts';
 import { createOptionsWithStateDir, Exporter } from '../../lab/exporter.ts';
@@ -156,7 +158,7 @@ test('a crash under the lock and a loss of quorum in the other cluster are both 
   await expect.poll(findSummary('CorosyncQuorumLost')).toBe('quorum lost');
 });
 
-test.runIf(process.env.LONG_SCENARIOS)('a shared label is notified', async () => {
+test('a shared label is notified', async () => {
   const labels = { cluster: 'berlin' };
   await prometheus.setScrapeConfigs([
     createJob('berlin', labels),

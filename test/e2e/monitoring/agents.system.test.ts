@@ -1,4 +1,5 @@
-import { execFileSync } from 'node:child_process';
+// @module-tag soak/integrations
+
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -18,8 +19,6 @@ const files = ['/etc/sudoers.d/corosync-exporter', '/etc/nagios/nrpe.d/corosync.
 
 let lab: Lab;
 beforeAll(async () => {
-  const packages = ['nagios-nrpe-server', 'nagios-nrpe-plugin', 'sudo'];
-  execFileSync('bash', ['test/setup', ...packages]);
   lab = await Lab.up({ nodes: 3 });
   for (const { nodeid, runDir } of lab.nodes) {
     for (const file of files) {

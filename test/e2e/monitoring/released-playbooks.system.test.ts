@@ -1,4 +1,5 @@
-import { execFileSync } from 'node:child_process';
+// @module-tag soak/releases
+
 import { expect, test } from 'vitest';
 import { Lab } from '../../lab/lab.ts';
 import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
@@ -7,12 +8,10 @@ import { RebootableNodes } from './rebootable-nodes.ts';
 
 const TIMEOUT_MS = 900_000;
 
-// Each playbook takes minutes, so CI leaves them out.
-test.runIf(process.env.RELEASED_PLAYBOOKS).each(PAST_RELEASES)(
+test.each(PAST_RELEASES)(
   'the unchanged playbook of %s reboots all nodes in turn',
   async (release) => {
     const playbook = getReleasedFilePath(release, 'update-cluster.yml');
-    execFileSync('bash', ['test/setup', 'ansible-core', 'openssh-server', 'sudo']);
     const lab = await Lab.up({ nodes: 3 });
     try {
       const nodes = await RebootableNodes.start(lab);

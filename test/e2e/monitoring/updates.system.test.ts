@@ -1,4 +1,5 @@
-import { execFileSync } from 'node:child_process';
+// @module-tag soak/integrations
+
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -13,7 +14,6 @@ const TIMEOUT_MS = 1_800_000;
 let lab: Lab;
 let nodes: RebootableNodes;
 beforeAll(async () => {
-  execFileSync('bash', ['test/setup', 'ansible-core', 'openssh-server', 'sudo']);
   lab = await Lab.up({ nodes: 3 });
   nodes = await RebootableNodes.start(lab);
 });

@@ -1,4 +1,4 @@
-// npm run test:links -- [SCENARIO...]: tests the checks of link quality on real clusters.
+// npm run soak -- links [SCENARIO...]: tests the checks of link quality on real clusters.
 // Up to three scenarios run at a time, and each prints its result.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { badNetworkScenarios } from './bad-networks.ts';

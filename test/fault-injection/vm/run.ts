@@ -1,5 +1,5 @@
 // Runs the package on real kernels, with DRBD, a watchdog and a power cut:
-// npm run test:kernels
+// npm run soak -- kernels
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

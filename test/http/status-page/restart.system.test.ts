@@ -1,3 +1,5 @@
+// @module-tag soak/corosync
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,3 +1,5 @@
+// @module-tag soak/links
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listAlertsInMetrics } from '../../../fault-injection/link-quality/observed-cluster.ts';
 import { type ClusterStack, startClusterStack } from '../../../lab/cluster-stack.ts';

@@ -1,21 +1,19 @@
 // Measures what a node pays for this exporter and for ha_cluster_exporter, on real clusters.
 // It needs an idle machine, and fails only if it cannot measure.
 //
-//   npm run bench -- [FLAG...] [PART...]
+//   npm run bench -- cost [FLAG...] [PART...]
 //
 // Parts: corosync-3 and corosync-16 (nodes; 3 to 4 minutes each), pacemaker-10 and
 // pacemaker-200 (resources on three nodes; about 8 minutes each). The default is all of them.
 //
 //   --length N          Makes each phase N times as long.
 //   --smoke             Runs five times as fast, which gives no meaningful figures.
-//   --scale [PREFIX...] Instead, measures large inputs on a simulated Corosync.
 //   --runtimes NODE[:CHECKOUT]...
 //                       Instead, compares Node.js programs or built checkouts (5 to 6 minutes).
 import { parseArgs } from 'node:util';
 import { type ClusterSize, measureCluster } from './cost/cluster.ts';
 import { compareRuntimes } from './cost/runtimes.ts';
 import { describeOrigin, runPart } from './report.ts';
-import { runScaleBenchmark } from './scale/run.ts';
 import { SCRAPE_INTERVAL_MS } from './scraping.ts';
 
 const PARTS = new Map<string, ClusterSize>([
@@ -29,7 +27,6 @@ const { values, positionals } = parseArgs({
   options: {
     length: { type: 'string', default: '1' },
     smoke: { type: 'boolean' },
-    scale: { type: 'boolean' },
     runtimes: { type: 'boolean' },
   },
   allowPositionals: true,
@@ -42,8 +39,7 @@ const timing = {
 };
 
 console.log(describeOrigin());
-if (values.scale) await runScaleBenchmark(positionals);
-else if (values.runtimes)
+if (values.runtimes)
   await runPart('runtimes', () => compareRuntimes(positionals, timing));
 else {
   if (!positionals.every((name) => PARTS.has(name)))
