@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { createTrustAnchors } from '../../exporter/config/trust-anchors.ts';
 
-// client-certificates.system.test.ts checks which clients these anchors admit.
+// client-certificates.tools.test.ts checks which clients these anchors admit.
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -262,7 +262,7 @@ function chooseCommand(causes: readonly ResourceObstacle[], effects: string): st
 
 /**
  * Returns the text, the diagnostic command and the fix for one reason why a resource cannot
- * run, ignoring `cause.others`. test/collectors/pacemaker/commands.system.test.ts runs the
+ * run, ignoring `cause.others`. test/collectors/pacemaker/commands.tools.test.ts runs the
  * fixes against Pacemaker's scheduler.
  */
 export function describeSingleObstacle(
