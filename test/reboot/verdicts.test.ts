@@ -47,8 +47,7 @@ async function askAboutPeer(
     };
     const channel = new LockChannel({ tryMulticast } as unknown as PeerTrafficCounter);
     const lock: RebootLock = new RebootLock({
-      // As beside an older exporter, which cannot join pieces.
-      send: (text) => channel.send({} as CpgConnection, text, false),
+      send: (text) => channel.send({} as CpgConnection, text),
       receive: () => {},
       resolveNode: (id) => ({ id, name: `node${id}` }),
       isOffline: () => false,
