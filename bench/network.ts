@@ -5,7 +5,7 @@
 // Parts: loss, loss-pacemaker, idle. The default is all of them.
 // idle runs in the background, and the others in the given order.
 //
-//   --release 1.5.0    Measures an earlier release.
+//   --release 2.0.0    Measures an earlier release.
 //   --runs 3           The number of runs of loss and loss-pacemaker.
 //   --loss-seconds 300 The duration of the packet loss.
 //   --idle-minutes 60  The duration of idle.

@@ -106,9 +106,7 @@ test('the runbook links of all releases resolve', () => {
   ]);
   expect(links.length).toBeGreaterThan(100);
   const anchors = new Map(guides.map((file) => [file, listAnchors(file)]));
-  // Its alert could fire only for an exporter that cannot run beside this one.
-  const isWithdrawn = (anchor?: string) => anchor === 'corosyncexporterold';
-  for (const [, file = '', anchor] of links.filter((link) => !isWithdrawn(link[2])))
+  for (const [, file = '', anchor] of links)
     expect(anchors.get(file), file).toContain(anchor);
   // These were headings in a release.
   expect(anchors.get('docs/runbooks.md')).toEqual(

@@ -1,33 +1,40 @@
-import { afterAll, expect, test } from 'vitest';
+import { existsSync, globSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
 import { findUndocumentedValues } from '../support/label-values.ts';
 import { LATEST_RELEASE } from '../support/releases.ts';
 import { formatWithAndWithoutCache } from './golden/adapter.ts';
 import { TestCluster } from './golden/cluster.ts';
-import { findDifferences } from './golden/compare.ts';
-import { isIntendedChange } from './golden/intended-changes.ts';
-import { type Output, readOutputs, writeOutputs } from './golden/recordings.ts';
-import { type Scenario, scenarios } from './golden/scenarios.ts';
+import { formatOutput } from './golden/format.ts';
+import { listNames } from './golden/names.ts';
+import type { Output } from './golden/output.ts';
+import {
+  assertTreeIsLatestRelease,
+  readRecordedList,
+  writeRecording,
+} from './golden/recordings.ts';
+import { BASELINE, type Scenario, scenarios } from './golden/scenarios.ts';
 
-// Runs the exporter through the scenarios in which the releases were recorded, and
-// compares everything that it serves, saves and sends. See golden/README.md.
+// Runs the exporter through scenarios, and compares everything that it serves, saves and sends
+// with the files in golden/expected. The flag -u updates them. See golden/README.md.
 
-/** The release that is being recorded, if any. */
-const recordedVersion = process.env.GOLDEN_RECORD;
+const DIRECTORY = join(import.meta.dirname, 'golden/expected');
+const NAMES = 'names';
+const scenarioNames = Object.keys(scenarios);
 
-const outputsByVersion = new Map<string, Record<string, Output>>();
+const outputs = new Map<string, Output>();
 
-function getRecorded(version: string, scenario: string): Output {
-  const outputs = outputsByVersion.get(version) ?? readOutputs(version);
-  outputsByVersion.set(version, outputs);
-  const output = outputs[scenario];
-  if (!output) throw new Error(`${scenario} was not recorded for ${version}`);
+/** Runs a scenario, unless an earlier test has done so. */
+async function getOutput(name: string): Promise<Output> {
+  const output = outputs.get(name) ?? (await runScenario(scenarios[name] as Scenario));
+  outputs.set(name, output);
   return output;
 }
 
 async function runScenario(scenario: Scenario): Promise<Output> {
   const cluster = new TestCluster(scenario);
   try {
-    await scenario.run(cluster, getRecorded);
+    await scenario.run(cluster);
     const output = await cluster.captureOutput();
     for await (const [cached, uncached] of formatWithAndWithoutCache())
       expect(cached).toBe(uncached);
@@ -37,28 +44,56 @@ async function runScenario(scenario: Scenario): Promise<Output> {
   }
 }
 
-if (recordedVersion) {
-  const outputs: Record<string, Output> = {};
-  outputsByVersion.set(recordedVersion, outputs);
-  const supported = scenarios.filter(
-    ([, { since = '' }]) =>
-      since.localeCompare(recordedVersion, 'en', { numeric: true }) <= 0,
-  );
-  test.each(supported)('records %s', async (name, scenario) => {
-    outputs[name] = await runScenario(scenario);
-  });
-  afterAll(() => writeOutputs(recordedVersion, outputs));
-} else {
-  test.each(scenarios)(
-    `%s: the output matches ${LATEST_RELEASE}`,
-    async (name, scenario) => {
-      const released = getRecorded(LATEST_RELEASE, name);
-      const output = await runScenario(scenario);
-      const differences = findDifferences(released, output)
-        .filter(({ path }) => !isIntendedChange(name, path))
-        .map(({ path, message }) => `${path} ${message}`);
-      expect(differences, differences.join('\n')).toEqual([]);
-      expect(findUndocumentedValues(Object.keys(output.metrics))).toEqual([]);
-    },
-  );
+async function listCurrentNames(): Promise<string[]> {
+  for (const name of scenarioNames) await getOutput(name);
+  return listNames(outputs.values());
 }
+
+const getGoldenPath = (name: string): string =>
+  join(DIRECTORY, `${name.replaceAll(' ', '-')}.txt`);
+
+const isUpdating = (): boolean =>
+  expect.getState().snapshotState.snapshotUpdateState === 'all';
+
+async function expectGoldenText(name: string, text: string): Promise<void> {
+  const path = getGoldenPath(name);
+  // Outside CI, Vitest would write a missing file, and pass.
+  if (!isUpdating() && !existsSync(path))
+    throw new Error(`${path} is missing. Run this test with -u to create it.`);
+  await expect(text).toMatchFileSnapshot(path);
+}
+
+if (process.env.GOLDEN_RECORD)
+  test(`records release ${LATEST_RELEASE}`, { timeout: 600_000 }, async () => {
+    assertTreeIsLatestRelease();
+    for (const name of scenarioNames) {
+      await getOutput(name);
+      // An upgrade scenario reads what was recorded from the one before it.
+      writeRecording(outputs);
+    }
+  });
+
+test.each(scenarioNames)('%s: the output matches its golden file', async (name) => {
+  const baseline = name === BASELINE ? undefined : await getOutput(BASELINE);
+  const output = await getOutput(name);
+  await expectGoldenText(name, formatOutput(output, baseline));
+  expect(findUndocumentedValues(Object.keys(output.metrics))).toEqual([]);
+});
+
+test('the names and types match their golden file', async () => {
+  await expectGoldenText(NAMES, `${(await listCurrentNames()).join('\n')}\n`);
+});
+
+test(`every metric, label and key of ${LATEST_RELEASE} is kept, with its type`, async () => {
+  const released = new Set(readRecordedList(LATEST_RELEASE, 'names'));
+  expect([...released.difference(new Set(await listCurrentNames()))]).toEqual([]);
+});
+
+test('every golden file belongs to a scenario', () => {
+  const expected = [NAMES, ...scenarioNames].map(getGoldenPath);
+  const obsolete = globSync('**/*.*', { cwd: DIRECTORY })
+    .map((name) => join(DIRECTORY, name))
+    .filter((path) => !expected.includes(path));
+  if (isUpdating()) for (const path of obsolete) rmSync(path);
+  else expect(obsolete, 'Run this test with -u to delete them').toEqual([]);
+});

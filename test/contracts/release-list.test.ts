@@ -16,11 +16,12 @@ const readReleasedFile = (release: PastRelease, path: string): string =>
     encoding: 'utf8',
   });
 
-test('every version in the changelog is recorded, except perhaps the newest', () => {
+test('from the oldest recorded release on, every version in the changelog is recorded, except perhaps the newest', () => {
   const headings = readFileSync('CHANGELOG.md', 'utf8').matchAll(
     /^## (\d+\.\d+\.\d+)/gm,
   );
-  const versions = Array.from(headings, ([, version]) => version).reverse();
+  const all = Array.from(headings, ([, version]) => version).toReversed();
+  const versions = all.slice(all.indexOf(PAST_RELEASES[0]));
   // A version is recorded only after its release, because that needs its commit.
   const count = Math.max(versions.length - 1, PAST_RELEASES.length);
   expect(PAST_RELEASES).toEqual(versions.slice(0, count));

@@ -4,8 +4,7 @@ import { expect, test } from 'vitest';
 import { isRelease } from '../lab/releases.ts';
 import { playSequence } from './sequence.ts';
 
-// Short sequences. npm run soak -- databases plays many random ones. With RELEASE=1.5.0, those
-// with an address and with PostgreSQL fail.
+// Short sequences. run.ts plays many random ones. RELEASE selects an earlier release.
 
 const { RELEASE = '' } = process.env;
 

@@ -3,7 +3,6 @@
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { LATEST_RELEASE, PAST_RELEASES } from '../support/releases.ts';
 import { testAddressChange } from './packages/address-change.ts';
 import { testAnsibleRole } from './packages/ansible-role.ts';
@@ -14,6 +13,7 @@ import { testFailedStarts } from './packages/failed-starts.ts';
 import { testHelperRestarts } from './packages/helper-restarts.ts';
 import { testImage } from './packages/image.ts';
 import { testNpmPackage } from './packages/npm.ts';
+import { canUpgradeFrom } from './packages/releases.ts';
 import { testRollingUpgrade } from './packages/rolling-upgrade.ts';
 import { testRpm } from './packages/rpm.ts';
 import { testRunbooks } from './packages/runbooks.ts';
@@ -22,9 +22,7 @@ import { testWatchdog } from './packages/watchdog.ts';
 
 type Part = () => Promise<void>;
 
-const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
-
-const upgradeParts = PAST_RELEASES.flatMap((release) =>
+const upgradeParts = PAST_RELEASES.filter(canUpgradeFrom).flatMap((release) =>
   (['bookworm', 'trixie'] as const).map((suite): [string, Part] => [
     `upgrade-${release}-${suite}`,
     () => testRollingUpgrade(suite, release),
@@ -63,12 +61,6 @@ if (unknown)
 execFileSync('npm', ['run', '--silent', 'package'], { stdio: 'inherit' });
 for (const [name, runPart] of Object.entries(parts)) {
   if (selected.length > 0 && !selected.includes(name)) continue;
-  if (name.startsWith(`upgrade-${version}-`)) {
-    console.log(
-      `Skipped ${name}: the working tree has the same version, so there is no upgrade`,
-    );
-    continue;
-  }
   const startedAtMs = Date.now();
   await runPart();
   console.log(`Passed ${name} in ${Math.round((Date.now() - startedAtMs) / 1000)} s`);

@@ -16,7 +16,6 @@ import {
 import { Lab } from '../lab/lab.ts';
 import { getStatefulAgentPath, Pacemaker } from '../lab/pacemaker.ts';
 import { Prometheus } from '../lab/prometheus.ts';
-import type { Release } from '../lab/releases.ts';
 import { startPacemakerHelper } from '../lab/services.ts';
 import { readBugReportBlock } from '../support/manual.ts';
 import { listRoutes } from '../support/routes.ts';
@@ -112,15 +111,11 @@ const readStatus = async (): Promise<StatusJsonV1> =>
   JSON.parse(await request('/api/v1/status'));
 const readLog = (): string => `${exporters.get(1)?.logLines.join('\n')}`;
 
-async function restartExporter(
-  nodeid: number,
-  settings: string,
-  release?: Release,
-): Promise<void> {
+async function restartExporter(nodeid: number, settings: string): Promise<void> {
   await exporters.get(nodeid)?.stop('SIGTERM');
   writeFileSync(getConfigFilePath(lab, nodeid), settings);
   const options = createOptionsWithStateDir(lab, nodeid);
-  exporters.set(nodeid, new Exporter(lab, nodeid, options, [], release));
+  exporters.set(nodeid, new Exporter(lab, nodeid, options));
 }
 
 /** Restarts the exporter on node1, and waits until it explains all three faults. */
@@ -308,7 +303,7 @@ test('with pacemaker.exit-reasons, only the exit reason appears, and not in the 
   expect(exitReason).not.toContain('bug report');
 });
 
-test('with the defaults again, neither the stored history nor a peer of 1.5.0 brings it back', async () => {
+test('with the defaults again, neither the stored history nor a peer with the setting brings it back', async () => {
   const readTimesWithReason = (): Set<number> =>
     new Set(
       readStoredFailures().flatMap(({ time, reason }) =>
@@ -316,7 +311,7 @@ test('with the defaults again, neither the stored history nor a peer of 1.5.0 br
       ),
     );
   const stored = readTimesWithReason();
-  await restartExporter(2, '', '1.5.0');
+  await restartExporter(2, 'pacemaker.exit-reasons: true');
   await useSettings('');
   await repeatFailure();
   expect(await request('/api/v1/status', 2)).toContain(MARKERS.exitReason);

@@ -13,7 +13,7 @@ import {
 } from '../../exporter/formats/peer-messages.ts';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
-import { readOutputs } from '../contracts/golden/recordings.ts';
+import { readRecordedList } from '../contracts/golden/recordings.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import { LATEST_RELEASE } from '../support/releases.ts';
 
@@ -124,19 +124,19 @@ test('the send time can be split off a message again', async () => {
 });
 
 test('every message that the latest release has sent is encoded again with the same bytes', () => {
-  const outputs = Object.values(readOutputs(LATEST_RELEASE));
-  const contents = outputs
-    .flatMap(({ report, historyMessages }) => [report ?? [], historyMessages].flat())
-    .map((sent) => splitSendTime(sent).content);
-  expect(contents.length).toBeGreaterThan(100);
+  const contents = readRecordedList(LATEST_RELEASE, 'peer-messages').map(
+    (sent) => splitSendTime(sent).content,
+  );
+  expect(contents.length).toBeGreaterThan(50);
   for (const content of contents)
     expect(encodePeerGroupMessage(decodePeerGroupMessage(content))).toBe(content);
-  // The keys of a verdict have no fixed order.
-  const lockMessages = outputs
-    .flatMap((each) => each.lockMessages)
-    .filter((sent) => !sent.startsWith('{"verdict"'));
-  for (const sent of lockMessages)
-    expect(encodeLockGroupMessage(decodeLockGroupMessage(sent))).toBe(sent);
+  for (const sent of readRecordedList(LATEST_RELEASE, 'lock-messages')) {
+    const encoded = encodeLockGroupMessage(decodeLockGroupMessage(sent));
+    // The keys of a verdict and of a claim have no fixed order, and decoding adds defaults.
+    if (/^\{"(verdict|claims)"/.test(sent))
+      expect(JSON.parse(encoded)).toMatchObject(JSON.parse(sent));
+    else expect(encoded).toBe(sent);
+  }
 });
 
 test('even the smallest report has the keys without which a peer would not wait for its reply to a lock request', () => {

@@ -368,7 +368,7 @@ describe('after a restart of the exporter', () => {
     expect(readdirSync(directory)).toEqual(['problems.damaged']);
   });
 
-  test('the timers of 1.5.0 start again, and their file does not count as damaged', () => {
+  test('a timer of another form starts again, and its file does not count as damaged', () => {
     const warn = vi.spyOn(log, 'warn').mockClear();
     const directory = mkdtempSync(join(tempDir, 'timers-'));
     writeFileSync(

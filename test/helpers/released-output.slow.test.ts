@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { tempDir } from '../support/temp-dir.ts';
 
-// The files named "expected" were written by the helpers of release 1.5.0. Never record
+// The files named "expected" were written by the helpers of release 2.0.0. Never record
 // them again from the current code: a helper and an exporter can differ in version.
 const DATA_DIRECTORY = resolve('test/helpers/released-output');
 
@@ -33,12 +33,12 @@ function runOnce(name: 'drbd' | 'proxmox', cwd: string, ...args: string[]): stri
 }
 
 test.each(['8.4', '9'])(
-  'drbd-status writes the same bytes as the release for DRBD %s, without its lines "since"',
+  'drbd-status writes the same bytes as the release for DRBD %s',
   (version) => {
     const directory = join(DATA_DIRECTORY, `drbd-${version}`);
     const stateFile = join(tempDir, `state-${version}`);
     expect(runOnce('drbd', directory, stateFile, 'proc-drbd')).toBe(
-      readFileSync(join(directory, 'expected'), 'utf8').replace(/^since .*\n/gm, ''),
+      readFileSync(join(directory, 'expected'), 'utf8'),
     );
     expect(readFileSync(stateFile, 'utf8')).toBe(
       readFileSync(join(directory, 'expected-state'), 'utf8'),

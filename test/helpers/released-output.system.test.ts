@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { isPacemaker20 } from '../lab/pacemaker-release.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-// The files named "expected-*" were written by pacemaker-status 1.5.0, with Pacemaker
+// The files named "expected-*" were written by pacemaker-status 2.0.0, with Pacemaker
 // 2.1.5 and Python 3.11. Never record them again from the current code.
 const cwd = resolve('test/helpers/released-output/pacemaker');
 const env = { ...process.env, CIB_file: 'cib.xml', CIB_shadow_dir: tempDir };

@@ -21,7 +21,7 @@ from product import ROOT, Exporters, Helper, extract_release  # noqa: E402
 from saved_world import SavedWorld  # noqa: E402
 from world import CannotJudge, read_pairs  # noqa: E402
 
-ERRORS = ('unsafe approval', 'unannounced interruption', 'wrong announcement', 'ready wrongly 1', '1.5.0 approves more')
+ERRORS = ('unsafe approval', 'unannounced interruption', 'wrong announcement', 'ready wrongly 1', '2.0.0 approves more')
 # The facts from the oracle that each justify a refusal.
 HARMS = ('hangs', 'fenced', 'duplicated', 'remains_down', 'unaccepted', 'degraded', 'unfenceable')
 # may-reboot refuses deliberately while another node is out of service.
@@ -61,7 +61,7 @@ def add_host_lists(configuration, nodes):
 
 
 class Comparison:
-    """Asks the questions of one run. It keeps the results of the oracle and of release 1.5.0 in the cache directory."""
+    """Asks the questions of one run. It keeps the results of the oracle and of release 2.0.0 in the cache directory."""
 
     def __init__(self, args, directory):
         self.args, self.cache = args, args.cache or directory
@@ -114,8 +114,8 @@ class Comparison:
             is_mixed_approval = mixed and mixed[node]['yes'] and not self.args.skip_mixed
             if release == 'also' and (is_harmless_refusal or is_mixed_approval):
                 is_approved = self.decide(self.released_exporters, world, predict_as_released())[node]['yes']
-                result['notes'] += ['harmless, and approved by 1.5.0'] * (is_harmless_refusal and is_approved)
-                result['notes'] += ['1.5.0 approves more'] * (mixed[node]['yes'] and not is_approved)
+                result['notes'] += ['harmless, and approved by 2.0.0'] * (is_harmless_refusal and is_approved)
+                result['notes'] += ['2.0.0 approves more'] * (mixed[node]['yes'] and not is_approved)
             yield result
 
     def decide(self, exporters, world, files):
@@ -164,12 +164,12 @@ def parse_arguments():
     parser.add_argument('--count', type=int, default=300, help='the number of cases, each with one question per node')
     parser.add_argument('--first', type=int, default=0, help='the number of the first case')
     parser.add_argument('--json', action='store_true', help='print every result, as one line of JSON')
-    parser.add_argument('--release', choices=('instead', 'also'), help='ask release 1.5.0, from the Git history')
-    parser.add_argument('--skip-mixed', action='store_true', help='do not check release 1.5.0 with the current helper')
+    parser.add_argument('--release', choices=('instead', 'also'), help='ask release 2.0.0, from the Git history')
+    parser.add_argument('--skip-mixed', action='store_true', help='do not check release 2.0.0 with the current helper')
     parser.add_argument('--skip-crashes', action='store_true', help='do not check pacemaker_failover_ready')
     parser.add_argument('--host-lists', action='store_true', help='keep a missing pcmk_host_list from refusing')
     parser.add_argument('--fast', action='store_true', help='keep the tools from validating the CIB')
-    parser.add_argument('--cache', type=os.path.abspath, help='keep the results of the oracle and of 1.5.0 here')
+    parser.add_argument('--cache', type=os.path.abspath, help='keep the results of the oracle and of 2.0.0 here')
     parser.add_argument('files', nargs='*', type=os.path.abspath)
     return parser.parse_args()
 

@@ -1,4 +1,4 @@
-"""Asks the real helper and the exporter's real decision about a world, in this version or in release 1.5.0."""
+"""Asks the real helper and the exporter's real decision about a world, in this version or in release 2.0.0."""
 import importlib
 import json
 import os
@@ -9,11 +9,11 @@ from types import ModuleType
 from unittest.mock import Mock, patch
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
-RELEASED_COMMIT = 'fc66b37a'
+RELEASED_COMMIT = '774b484c'
 
 
 def extract_release(directory):
-    """Writes the source of release 1.5.0 from the Git history to a new subdirectory, and returns its path."""
+    """Writes the source of release 2.0.0 from the Git history to a new subdirectory, and returns its path."""
     source = f'{directory}/release'
     os.mkdir(source)
     archive = subprocess.check_output(['git', 'archive', RELEASED_COMMIT], cwd=ROOT)

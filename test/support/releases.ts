@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
  * from this table. docs/releasing.md describes how to add a release.
  */
 export const RELEASE_COMMITS = {
-  '1.5.0': 'fc66b37a',
+  '2.0.0': '774b484c',
 } as const;
 
 /** A published version of this project. */

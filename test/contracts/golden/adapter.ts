@@ -1,15 +1,9 @@
-// The only file of the golden tests that depends on the layout of the source tree. For a
-// release, it needs only the entry point and the native bindings.
-import { resolve } from 'node:path';
+// Starts the exporter in the test process, and replaces its native bindings.
 import { vi } from 'vitest';
-import type { FakeCorosync } from './fake-corosync.ts';
-
-/** The source tree under test: this repository, or the release that is being recorded. */
-const root = resolve(process.env.GOLDEN_SOURCE ?? '.');
-
 // Loaded once, because native types cannot be declared twice in a process.
-const bindings = await import(`${root}/src/index.ts`);
-const libc = await import(`${root}/src/libc.ts`);
+import * as bindings from '../../../src/index.ts';
+import * as libc from '../../../src/libc.ts';
+import type { FakeCorosync } from './fake-corosync.ts';
 
 /** The results of the latest exporter's reads, and its function that formats them. */
 let reads: { states: unknown[]; format: Formatter } | undefined;
@@ -17,9 +11,9 @@ type Formatter = (monitor: object) => () => Promise<readonly unknown[]>;
 
 async function recordStates(): Promise<void> {
   const { ClusterMonitor } = await import(
-    `${root}/exporter/monitor/cluster-monitor.ts`
+    '../../../exporter/monitor/cluster-monitor.ts'
   );
-  const exposition = await import(`${root}/exporter/metrics/exposition.ts`);
+  const exposition = await import('../../../exporter/metrics/exposition.ts');
   const { read } = ClusterMonitor.prototype;
   const states: unknown[] = [];
   reads = { states, format: exposition.createMetricsScrapeFunction };
@@ -60,7 +54,7 @@ export async function startExporter(
 ): Promise<void> {
   corosync.createError = (call, code) => new bindings.CorosyncError(call, code);
   vi.resetModules();
-  vi.doMock(`${root}/src/index.ts`, () => ({
+  vi.doMock('../../../src/index.ts', () => ({
     ...bindings,
     checkLibraries: () => {},
     Quorum: { connect: () => corosync.connectQuorum() },
@@ -69,7 +63,7 @@ export async function startExporter(
     Cpg: { connect: () => corosync.connectCpg() },
     Cmap: { connect: (map?: number) => corosync.connectCmap(map) },
   }));
-  vi.doMock(`${root}/src/libc.ts`, () => ({
+  vi.doMock('../../../src/libc.ts', () => ({
     ...libc,
     pollReadable: (fds: number[], timeoutMs: number) =>
       corosync.pollReadable(fds, timeoutMs),
@@ -80,7 +74,7 @@ export async function startExporter(
       throw new Error(`The exporter exited with status ${status}`);
     },
   }));
-  if (!process.env.GOLDEN_SOURCE) await recordStates();
+  await recordStates();
   vi.stubEnv('STATE_DIRECTORY', '/var/lib/corosync-exporter');
   const { argv } = process;
   process.argv = ['node', 'corosync-exporter', ...args];
@@ -89,7 +83,7 @@ export async function startExporter(
     vi.spyOn(process, name).mockReturnValue(process),
   );
   try {
-    await import(`${root}/exporter/main.ts`);
+    await import('../../../exporter/main.ts');
   } finally {
     process.argv = argv;
     for (const handler of handlers) handler.mockRestore();

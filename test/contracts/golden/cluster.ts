@@ -1,13 +1,17 @@
-import { vi } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { expect, vi } from 'vitest';
 import { DatagramReassembler } from '../../../exporter/formats/datagrams.ts';
 import { startExporter } from './adapter.ts';
 import { FakeCorosync, LOCK_GROUP, REPORT_GROUP } from './fake-corosync.ts';
+import type { HelperFiles } from './helper-files.ts';
 import { FakeMachine, START_MS } from './machine.ts';
-import { HISTORY_FILE, type Json, type Output } from './recordings.ts';
+import type { Json, Output } from './output.ts';
 
 /** Helpers and peers repeat their output at this interval. */
 const TICK_SECONDS = 10;
 const LINKS = [0, 1];
+const STATE_FILES = ['story', 'problems', 'reboot-lock'];
+const { homepage } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 export interface ClusterOptions {
   /** The number of nodes. Default: 3. */
@@ -26,7 +30,7 @@ export class TestCluster {
   /** What each peer reports in addition to good health. A string is sent unchanged. */
   readonly peerReports = new Map<number, object | string>();
   /** The files that the helpers keep writing. */
-  helperFiles: Readonly<Record<string, string>> = {};
+  helperFiles: HelperFiles = {};
   readonly #responses: Json[] = [];
   readonly #linkDowns = new Map<string, number>();
 
@@ -127,45 +131,56 @@ export class TestCluster {
 
   async captureOutput(): Promise<Output> {
     const readApi = async (name: string): Promise<Json> =>
-      JSON.parse((await this.machine.get(`/api/v1/${name}`)).body);
+      JSON.parse(hideVariableTexts((await this.machine.get(`/api/v1/${name}`)).body));
     const api = { status: await readApi('status'), history: await readApi('history') };
-    const exposition = parseExposition((await this.machine.get('/metrics')).body);
-    const files = [HISTORY_FILE, 'problems'].flatMap((name) => {
+    const exposition = (await this.machine.get('/metrics')).body;
+    this.#checkSentBytes(exposition);
+    const files = STATE_FILES.flatMap((name) => {
       const text = this.machine.read(`/var/lib/corosync-exporter/${name}`);
-      return text === undefined ? [] : [[name, text]];
+      return text === undefined ? [] : [[name, hideVariableTexts(text)]];
     });
-    const listSent = (group: string) => {
-      const reassembler = new DatagramReassembler();
-      return this.corosync.sent
-        .filter((each) => each.group === group)
-        .flatMap(({ text }) => reassembler.add(0, text) ?? []);
-    };
-    const lockMessages = listSent(LOCK_GROUP).map((text) => text.replace(UUID, 'UUID'));
-    const savedFiles = Object.fromEntries(files);
-    const report = listSent(REPORT_GROUP).findLast((text) =>
+    const lockMessages = this.#listSent(LOCK_GROUP);
+    const reports = this.#listSent(REPORT_GROUP).filter((text) =>
       text.startsWith('{"quorate":'),
     );
     await this.wait(HISTORY_DELAY_SECONDS);
+    const historyMessages = this.#listSent(REPORT_GROUP).filter((text) =>
+      text.startsWith('{"history":'),
+    );
     return {
-      ...exposition,
+      ...parseExposition(exposition),
       api,
-      files: savedFiles,
-      report: report ?? null,
-      historyMessages: listSent(REPORT_GROUP).filter((text) =>
-        text.startsWith('{"history":'),
-      ),
-      lockMessages,
       responses: this.#responses,
+      files: Object.fromEntries(files),
+      peerMessages: [...reports.slice(-1), ...historyMessages],
+      lockMessages,
     };
+  }
+
+  #listSent(group: string): string[] {
+    const reassembler = new DatagramReassembler();
+    return this.corosync.sent
+      .filter((each) => each.group === group)
+      .flatMap(({ text }) => reassembler.add(0, text) ?? [])
+      .map(hideVariableTexts);
+  }
+
+  /** The size of a compressed message depends on the build of zlib, so no golden file has it. */
+  #checkSentBytes(exposition: string): void {
+    const counted = exposition
+      .matchAll(/^corosync_exporter_sent_bytes_total\S* (\d+)$/gm)
+      .reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+    const sent = this.corosync.sent.map(({ text }) => text).join('');
+    if (exposition.includes('\ncorosync_exporter_sent_bytes_total'))
+      expect(counted).toBe(Buffer.byteLength(sent));
   }
 
   #writeHelperFiles(): void {
     const nowSeconds = `${Math.floor(Date.now() / 1000)}`;
-    for (const [name, stored] of Object.entries(this.helperFiles)) {
-      const path = name.startsWith('/') ? name : `/run/corosync-exporter/${name}`;
+    for (const [path, stored] of Object.entries(this.helperFiles)) {
       const text = stored.replaceAll(`${START_MS / 1000}`, nowSeconds);
       // pacemaker-status shows that it is alive by rewriting an unchanged file.
-      if (name === 'alive' || text !== this.machine.read(path))
+      if (path.endsWith('/alive') || text !== this.machine.read(path))
         this.machine.write(path, text);
     }
   }
@@ -196,7 +211,11 @@ export class TestCluster {
 /** The history is sent in several messages, when the network is calm. */
 const HISTORY_DELAY_SECONDS = 90;
 
-const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/;
+const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+
+/** Replaces the random IDs of lock requests, and the address that a publisher sets. */
+const hideVariableTexts = (text: string): string =>
+  text.replace(UUID, 'UUID').replaceAll(homepage, 'HOMEPAGE');
 
 function parseExposition(text: string): Pick<Output, 'types' | 'metrics'> {
   const types = Array.from(text.matchAll(/^# TYPE (\w+) (\w+)$/gm), (match) =>
@@ -208,7 +227,9 @@ function parseExposition(text: string): Pick<Output, 'types' | 'metrics'> {
     // The versions and the resource usage of the process differ in every run.
     if (name === 'corosync_exporter_build_info')
       return [`${name}{${pairs.map((pair) => pair.replace(/".*/, '"*"'))}}`, value];
-    const isVariable = /^(process|nodejs)_/.test(name);
+    const isVariable = /^(process_|nodejs_|corosync_exporter_sent_bytes_total)/.test(
+      name,
+    );
     return [pairs.length > 0 ? `${name}{${pairs}}` : name, isVariable ? '*' : value];
   });
   return { types: Object.fromEntries(types), metrics: Object.fromEntries(metrics) };

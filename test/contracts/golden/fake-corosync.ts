@@ -27,7 +27,7 @@ interface Connection {
 
 /**
  * A Corosync in memory, behind the API of `src/`. It is separate from the simulation of
- * `--demo` because it is an input of the recordings, and must not change with the demo.
+ * `--demo` because it is an input of the golden files, and must not change with the demo.
  */
 export class FakeCorosync {
   readonly localId: number;

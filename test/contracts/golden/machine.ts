@@ -13,7 +13,10 @@ import { vi } from 'vitest';
 export const START_MS = Date.UTC(2026, 11, 26, 10);
 const UPTIME_AT_START_SECONDS = 86_400;
 
-/** Paths that resolve to the temporary directory instead of the real file system. */
+/**
+ * Prefixes of the paths that resolve to the temporary directory instead of the real file system.
+ * The first ones also cover the exporter's own directories.
+ */
 const REDIRECTED_PATHS = [
   '/run/corosync',
   '/var/lib/corosync',
@@ -33,6 +36,7 @@ const REDIRECTED_PATHS = [
   '/proc/self/net',
   '/proc/sys/kernel/random/boot_id',
   '/sys/class/net',
+  '/sys/kernel/dlm',
   '/sys/module/drbd',
   '/lib/modules',
 ];
@@ -63,6 +67,9 @@ export class FakeMachine {
     this.#redirectFiles();
     this.#redirectSockets();
     this.#replace(os, 'hostname', () => hostname);
+    this.#replace(os, 'release', () => '6.12.0');
+    // The exporter shortens its deadlines by the CPU time that it has needed.
+    this.#replace(process, 'cpuUsage', () => ({ user: 0, system: 0 }));
     this.#replace(process.stderr, 'write', () => true);
     syncBuiltinESMExports();
     this.write('/proc/sys/kernel/random/boot_id', `${bootId}-0000-4000-8000-0\n`);
@@ -112,7 +119,7 @@ export class FakeMachine {
       request.on('error', reject);
     });
     const response = await received;
-    for (let turn = 0; !response.writableEnded; turn += 1) {
+    for (let turn = 0; !response.headersSent; turn += 1) {
       if (turn > 1_000) throw new Error(`No response to ${path}`);
       await vi.advanceTimersByTimeAsync(turn < 5 ? 0 : 20);
     }
@@ -189,6 +196,15 @@ export class FakeMachine {
         return createFileHandle(redirected(args[0], args[1] ?? 'r', args[2]) as number);
       });
     }
+    // The exporter locks its state directory through a descriptor from this function.
+    const open = fs.open as AnyFunction;
+    this.#replace(fs, 'open', (path: string, ...args: unknown[]) => {
+      if (!isRedirected(path)) return open(path, ...args);
+      const callback = args.pop() as AnyFunction;
+      const fd = asFunctions(fs).openSync?.(path, ...args) as number;
+      this.#restore.push(() => fs.closeSync(fd));
+      return callback(null, fd);
+    });
     const { createReadStream } = fs;
     this.#replace(fs, 'createReadStream', (path: string, options?: BufferEncoding) =>
       createReadStream(isRedirected(path) ? join(this.#root, path) : path, options),

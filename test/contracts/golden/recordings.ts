@@ -1,55 +1,69 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { gunzipSync, gzipSync } from 'node:zlib';
-import { getReleasedFilePath } from '../../support/releases.ts';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import {
+  getReleasedFilePath,
+  LATEST_RELEASE,
+  RELEASE_COMMITS,
+} from '../../support/releases.ts';
+import { listNames } from './names.ts';
+import type { Output } from './output.ts';
 
-/** The name of the state file with the event history. */
-export const HISTORY_FILE = 'story';
+/** The recordings that have one entry per line. README.md describes them. */
+type RecordedList = 'names' | 'peer-messages' | 'lock-messages' | 'upgrade-messages';
 
-/** A value of a JSON document. */
-export type Json = null | boolean | number | string | Json[] | JsonObject;
-export interface JsonObject {
-  [key: string]: Json;
-}
+const STATE_FILES = 'upgrade-state';
 
-/** Everything that an exporter has shown to the outside at the end of a scenario. */
-export interface Output {
-  /** The type of each metric, by name. */
-  readonly types: Record<string, string>;
-  /** The value of each series. Labels are sorted by name. */
-  readonly metrics: Record<string, string>;
-  /** The bodies of /api/v1/status and /api/v1/history. */
-  readonly api: { readonly status: Json; readonly history: Json };
-  /** The texts of the state files, by name. */
-  readonly files: Record<string, string>;
-  /** The last report that was sent to the other exporters. */
-  readonly report: string | null;
-  /** All messages with events and membership records that were sent. */
-  readonly historyMessages: string[];
-  /** All messages that were sent in the group of the reboot lock. */
-  readonly lockMessages: string[];
-  /** The answers to requests for the reboot lock. */
-  readonly responses: Json[];
-}
+/** The scenario whose state files are recorded. */
+export const UPGRADE_SOURCE = 'upgrade/source';
 
-const readJson = <T>(path: string): T =>
-  JSON.parse(gunzipSync(readFileSync(path)).toString());
+/** Returns the name of the scenario that starts with the state files of a release. */
+export const getUpgradeScenarioName = (release: string): string =>
+  `upgrade/state files of ${release}`;
 
-/** What the helpers write: by situation, then by file name in /run/corosync-exporter or by absolute path. */
-export const helperFiles: Record<string, Record<string, string>> = readJson(
-  'test/contracts/golden/helper-files.json.gz',
-);
+/** Reads a list that is recorded for a release. */
+export const readRecordedList = (release: string, list: RecordedList): string[] =>
+  readFileSync(getReleasedFilePath(release, `${list}.txt`), 'utf8')
+    .trimEnd()
+    .split('\n');
 
-const locateOutputs = (version: string): string =>
-  getReleasedFilePath(version, 'outputs.json.gz');
-
-/** Reads the outputs of a release, by scenario. */
-export const readOutputs = (version: string): Record<string, Output> =>
-  readJson(locateOutputs(version));
-
-/** Stores the outputs of a release, by scenario. */
-export function writeOutputs(version: string, outputs: Record<string, Output>): void {
-  writeFileSync(
-    locateOutputs(version),
-    gzipSync(JSON.stringify(outputs), { level: 9 }),
+/** Reads the state files that a release has left in `UPGRADE_SOURCE`, by name. */
+export function readRecordedStateFiles(release: string): Record<string, string> {
+  const directory = getReleasedFilePath(release, STATE_FILES);
+  return Object.fromEntries(
+    readdirSync(directory).map((name) => [
+      name,
+      readFileSync(join(directory, name), 'utf8'),
+    ]),
   );
+}
+
+/** Throws unless the exporter in the working tree is that of the latest release. */
+export function assertTreeIsLatestRelease(): void {
+  const commit = RELEASE_COMMITS[LATEST_RELEASE];
+  const args = ['diff', '--name-only', commit, '--', 'exporter', 'src'];
+  const changed = execFileSync('git', args, { encoding: 'utf8' });
+  if (changed !== '')
+    throw new Error(`These files differ from release ${LATEST_RELEASE}:\n${changed}`);
+}
+
+/** Records the latest release from the outputs so far, by scenario. */
+export function writeRecording(outputs: ReadonlyMap<string, Output>): void {
+  const write = (name: string, text: string): void => {
+    const path = getReleasedFilePath(LATEST_RELEASE, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+  };
+  const all = [...outputs.values()];
+  const lists: Record<RecordedList, readonly string[]> = {
+    names: listNames(all),
+    'peer-messages': all.flatMap(({ peerMessages }) => peerMessages),
+    'lock-messages': all.flatMap(({ lockMessages }) => lockMessages),
+    'upgrade-messages':
+      outputs.get(getUpgradeScenarioName(LATEST_RELEASE))?.peerMessages ?? [],
+  };
+  for (const [list, lines] of Object.entries(lists))
+    write(`${list}.txt`, `${[...new Set(lines)].join('\n')}\n`);
+  for (const [name, text] of Object.entries(outputs.get(UPGRADE_SOURCE)?.files ?? {}))
+    write(join(STATE_FILES, name), text);
 }

@@ -3,18 +3,21 @@ import { CsError, VotequorumFlag } from '../../../src/index.ts';
 import { PAST_RELEASES } from '../../support/releases.ts';
 import type { ClusterOptions, TestCluster } from './cluster.ts';
 import { LOCK_GROUP, REPORT_GROUP } from './fake-corosync.ts';
-import { helperFiles, type Output } from './recordings.ts';
+import { helperFiles } from './helper-files.ts';
+import {
+  getUpgradeScenarioName,
+  readRecordedList,
+  readRecordedStateFiles,
+  UPGRADE_SOURCE,
+} from './recordings.ts';
 
 /** A sequence of inputs. The exporter's output is captured when `run` has finished. */
 export interface Scenario extends ClusterOptions {
-  /** The first release that can run it. */
-  readonly since?: string;
-  /** `getRecorded` returns what a release has produced in an earlier scenario. */
-  run(
-    cluster: TestCluster,
-    getRecorded: (version: string, scenario: string) => Output,
-  ): Promise<void>;
+  run(cluster: TestCluster): Promise<void>;
 }
+
+/** The scenario with whose metrics the golden files of the others are compared. */
+export const BASELINE = 'baseline';
 
 /** Long enough for every problem with a default delay to become a firing alert. */
 const ALERT_SECONDS = 340;
@@ -189,7 +192,7 @@ const corosyncScenarios: Record<string, Scenario> = {
 
 /** The helpers keep reporting one situation, on a cluster of the matching size. */
 function withSituation(situation: string, settings?: string): Scenario {
-  const status = helperFiles[situation]?.['status.xml'];
+  const status = helperFiles[situation]?.['/run/corosync-exporter/status.xml'];
   const hasTwoNodes =
     situation.startsWith('drbd/8.4') || status?.includes('"node3"') === false;
   return {
@@ -286,9 +289,6 @@ const transitionScenarios: Record<string, Scenario> = {
   }, 'drbd/9-connected'),
 };
 
-/** The scenario whose state files are the input of the upgrade scenarios. */
-const UPGRADE_SOURCE = 'upgrade/source';
-
 const upgradeSource: Scenario = {
   localId: 2,
   async run(cluster) {
@@ -307,12 +307,10 @@ const upgradeSource: Scenario = {
 /** The exporter reads what a release has saved, and receives what it has sent. */
 function createUpgradeScenarios(version: string): [string, Scenario][] {
   const readStateFiles: Scenario = {
-    since: version,
     localId: 2,
     rebootedAfterSeconds: 600,
-    async run(cluster, getRecorded) {
-      const { files } = getRecorded(version, UPGRADE_SOURCE);
-      for (const [name, text] of Object.entries(files))
+    async run(cluster) {
+      for (const [name, text] of Object.entries(readRecordedStateFiles(version)))
         cluster.machine.write(`/var/lib/corosync-exporter/${name}`, text);
       // The ring number keeps growing across a reboot.
       for (const members of [[1, 3], [1, 3], [1, 3], cluster.ids])
@@ -324,15 +322,14 @@ function createUpgradeScenarios(version: string): [string, Scenario][] {
     },
   };
   const receiveReport: Scenario = {
-    since: version,
     rebootedAfterSeconds: 660,
-    async run(cluster, getRecorded) {
+    async run(cluster) {
       // After its reboot, node2 reports that it has crashed.
-      const { report, historyMessages } = getRecorded(
+      const [report = '', ...historyMessages] = readRecordedList(
         version,
-        `upgrade/state files of ${version}`,
+        'upgrade-messages',
       );
-      cluster.peerReports.set(2, report ?? '');
+      cluster.peerReports.set(2, report);
       for (const members of [[2, 3], [2, 3], cluster.ids])
         cluster.corosync.setMembers(members);
       await cluster.start();
@@ -342,7 +339,7 @@ function createUpgradeScenarios(version: string): [string, Scenario][] {
     },
   };
   return [
-    [`upgrade/state files of ${version}`, readStateFiles],
+    [getUpgradeScenarioName(version), readStateFiles],
     [`upgrade/report of ${version}`, receiveReport],
   ];
 }
@@ -397,7 +394,8 @@ const lockScenarios: Record<string, Scenario> = {
 };
 
 /** All scenarios by name. A scenario comes after those whose output it uses. */
-export const scenarios: readonly (readonly [string, Scenario])[] = [
+export const scenarios: Readonly<Record<string, Scenario>> = Object.fromEntries([
+  [BASELINE, withFault(() => {})],
   ...Object.entries(corosyncScenarios),
   ...helperScenarios,
   ...shortDelayScenarios,
@@ -405,4 +403,4 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   [UPGRADE_SOURCE, upgradeSource],
   ...PAST_RELEASES.flatMap(createUpgradeScenarios),
   ...Object.entries(lockScenarios),
-];
+]);

@@ -82,12 +82,11 @@ test('the alerts of the latest release keep their names and severities', () => {
   const list = (files: readonly string[]) =>
     files.flatMap(readRules).map(({ alert, labels }) => `${alert} ${labels?.severity}`);
   const current = list(ruleFiles);
-  // These two concern only exporters that cannot run beside this one.
   expect(
     list(findAlertingFiles(LATEST_RELEASE).rules).filter(
       (each) => !current.includes(each),
     ),
-  ).toEqual(['CorosyncProblem critical', 'CorosyncExporterOld warning']);
+  ).toEqual([]);
 });
 
 const resourceDown = allChecks.find(

@@ -21,7 +21,7 @@ import {
 
 // Tests the cause of the alerts about a whole cluster. cluster-rules.test.ts tests when they fire.
 
-// The sentences of the exporter that the rules recognize, as in release 1.5.0.
+// The sentences of the exporter that the rules recognize, as in release 2.0.0.
 const describeArmed = (node: string): string =>
   `${node} runs 1 HA guest, and its watchdog resets it after 60 s without quorum or /etc/pve`;
 const IDLE = 'This node will not reset itself, because it runs no HA guests';

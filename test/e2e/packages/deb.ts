@@ -4,7 +4,7 @@ import { findDeadLinks } from '../../support/links.ts';
 import type { PastRelease } from '../../support/releases.ts';
 import { isUp, testRemoval, testUpgrades } from './lifecycle.ts';
 import { Machine } from './machine.ts';
-import { findPackage } from './releases.ts';
+import { canUpgradeFrom, findPackage } from './releases.ts';
 import { assertMatch, step } from './steps.ts';
 import type { Suite, Variant } from './systems.ts';
 
@@ -20,16 +20,19 @@ export async function testDeb(
   const machine = new Machine(suite, variant, { keepsDebianNodejs: true });
   try {
     machine.copy(findPackage('deb'), '/root/exporter.deb');
-    machine.copy(findPackage('deb', release), '/root/earlier.deb');
     await machine.boot();
     const install = 'apt-get install --yes /root/exporter.deb';
     const remove = 'apt-get remove --yes corosync-exporter';
-    await testNodejsUpgrade(machine, install);
-    await testUpgrades(machine, {
-      install: 'apt-get install --yes /root/earlier.deb',
-      upgrade: install,
-      remove,
-    });
+    await testNodejsDependency(machine, install);
+    if (canUpgradeFrom(release)) {
+      machine.sh('apt-get purge --yes corosync-exporter');
+      machine.copy(findPackage('deb', release), '/root/earlier.deb');
+      await testUpgrades(machine, {
+        install: 'apt-get install --yes /root/earlier.deb',
+        upgrade: install,
+        remove,
+      });
+    }
     machine.sh('apt-get purge --yes corosync-exporter');
     await step(
       'a purge leaves nothing in /etc',
@@ -110,16 +113,13 @@ export async function testDeb(
   }
 }
 
-/** Upgrades a node whose earlier release runs on Debian's Node.js, and purges the package. */
-async function testNodejsUpgrade(machine: Machine, upgrade: string): Promise<void> {
-  machine.sh('apt-get install --yes /root/earlier.deb');
-  await step("apt refuses the upgrade with Debian's Node.js", () =>
-    assertMatch(machine.sh(`! ${upgrade} 2>&1`), /Depends: nodejs \(>= 26\)/),
+/** Installs the package on a node that has Debian's Node.js at first. */
+async function testNodejsDependency(machine: Machine, install: string): Promise<void> {
+  await step("apt refuses the package with Debian's Node.js", () =>
+    assertMatch(machine.sh(`! ${install} 2>&1`), /Depends: nodejs \(>= 26\)/),
   );
-  await step('the earlier release keeps running', () => isUp(machine));
-  machine.sh(`apt-get install --yes /root/nodejs.deb && ${upgrade}`);
-  await step('the upgrade succeeds after that of Node.js', () =>
+  machine.sh(`apt-get install --yes /root/nodejs.deb && ${install}`);
+  await step('the installation succeeds after the upgrade of Node.js', () =>
     machine.get('/metrics').includes(`node_version="${process.versions.node}"`),
   );
-  machine.sh('apt-get purge --yes corosync-exporter');
 }

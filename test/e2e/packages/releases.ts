@@ -1,6 +1,18 @@
+import { readFileSync } from 'node:fs';
 import { type PastRelease, RELEASE_COMMITS } from '../../support/releases.ts';
 import { run } from './steps.ts';
 import { cache } from './systems.ts';
+
+const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+
+/** Whether the package of the working tree is an upgrade from a release. If not, says so. */
+export function canUpgradeFrom(release: PastRelease): boolean {
+  if (release === version)
+    console.log(
+      `Skipped the upgrade from ${release}: package.json has the same version`,
+    );
+  return release !== version;
+}
 
 /** Builds a release and its packages on first use, and returns their directory. */
 export function buildRelease(release: PastRelease): string {

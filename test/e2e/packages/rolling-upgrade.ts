@@ -28,11 +28,9 @@ import type { Suite } from './systems.ts';
 
 const SETTINGS_FILE = '/etc/corosync-exporter/exporter.yml';
 const VERSION = /^corosync_exporter_build_info\{.*\bversion="(.+?)"/m;
-const CHANGING_LABELS = ['version', 'summary', 'cause', 'command', 'about', 'problem'];
+const CHANGING_LABELS = ['version', 'summary', 'cause', 'command'];
 /** These series exist only after an event, so any restart of the exporter ends them. */
 const SERIES_OF_ONE_PROCESS = /_errors_total"|_last_transition_timestamp_seconds"/;
-/** The changelog lists this metric as deleted. */
-const DELETED_SERIES = /"pacemaker_resource_fail_count"/;
 
 const SETTINGS = `web:
   listen-address: :15405
@@ -212,7 +210,6 @@ function assertSeriesContinue(
   deepStrictEqual(
     earlier
       .map(identify)
-      .filter((series) => !DELETED_SERIES.test(series))
       .filter(
         (series) => !remaining.has(series) && !SERIES_OF_ONE_PROCESS.test(series),
       ),

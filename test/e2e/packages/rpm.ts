@@ -1,7 +1,7 @@
 import { LATEST_RELEASE } from '../../support/releases.ts';
 import { isUp, type PackageCommands, testRemoval, testUpgrades } from './lifecycle.ts';
 import { Machine } from './machine.ts';
-import { findPackage } from './releases.ts';
+import { canUpgradeFrom, findPackage } from './releases.ts';
 import { assertMatch, step } from './steps.ts';
 import type { Suite } from './systems.ts';
 
@@ -62,7 +62,6 @@ export async function testRpm(
   const machine = new Machine(suite, 'full');
   try {
     machine.copy(findPackage('rpm'), '/root/exporter.rpm');
-    machine.copy(findPackage('rpm', LATEST_RELEASE), '/root/earlier.rpm');
     await machine.boot();
     // Debian 12's rpm has its database in the home directory, where zypper does not look.
     machine.sh("mkdir -p /etc/rpm && echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros");
@@ -88,7 +87,10 @@ export async function testRpm(
     await step('the removal leaves no program and no unit', () =>
       assertMatch(machine.sh('find /usr /etc -name "corosync-exporter*"'), /^$/),
     );
-    await testUpgrades(machine, commands);
+    if (canUpgradeFrom(LATEST_RELEASE)) {
+      machine.copy(findPackage('rpm', LATEST_RELEASE), '/root/earlier.rpm');
+      await testUpgrades(machine, commands);
+    }
   } finally {
     await machine.destroy();
   }

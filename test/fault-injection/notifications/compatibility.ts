@@ -52,7 +52,6 @@ const createOldRulesScenario = (rules: PastRelease): NotificationScenario => ({
   name: `compatibility: rules and routes of ${rules}`,
   estimatedSeconds: 120,
   setup: { rules },
-  lacksTexts: true,
   async play(cluster) {
     const { site, alertmanagers } = cluster;
     const expectMessage = (pattern: RegExp, limitSeconds: number): Promise<void> =>

@@ -104,7 +104,7 @@ function startAlertmanagers(
 }
 
 function listFindings(
-  { setup, forbiddenAlerts = [], lacksTexts }: NotificationScenario,
+  { forbiddenAlerts = [], lacksTexts }: NotificationScenario,
   { alertmanagers, recorder, findings }: NotifyingCluster,
   periods: readonly Period[],
 ): Finding[] {
@@ -114,12 +114,10 @@ function listFindings(
       .map((alert) => `${alert} fired`),
     ...new Set(lacksTexts ? [] : recorder.alerts.flatMap(findTextDefects)),
   ];
-  // Earlier releases did not have the properties.
-  const checked = setup?.rules ? [] : [...alertmanagers];
   return [
     ...findings,
     ...violations.map((text) => ({ text, isViolation: true })),
-    ...checked.flatMap(([name, alertmanager]) =>
+    ...[...alertmanagers].flatMap(([name, alertmanager]) =>
       checkProperties(name, alertmanager, periods).map((finding) => ({
         ...finding,
         text: `${name}: ${finding.text}`,

@@ -1,0 +1,25 @@
+<pacemaker-result api-version="2.25" request="crm_mon">
+  <summary>
+    <stack type="unknown"/>
+    <current_dc present="true" version="" name="n1" id="1" with_quorum="true" mixed_version="false"/>
+    <last_update time="Mon Dec 21 20:38:57 2026"/>
+    <last_change time="" user="" client="" origin=""/>
+    <nodes_configured number="2"/>
+    <resources_configured number="3" disabled="1" blocked="0"/>
+    <cluster_options stonith-enabled="false" symmetric-cluster="true" no-quorum-policy="stop" maintenance-mode="false" stop-all-resources="false" stonith-timeout-ms="60000" priority-fencing-delay-ms="0"/>
+  </summary>
+  <nodes>
+    <node name="n1" id="1" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="true" resources_running="0" type="member"/>
+    <node name="n2" id="2" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="false" resources_running="0" type="member"/>
+  </nodes>
+  <resources>
+    <group id="web" number_resources="3" managed="true" disabled="true">
+      <resource id="fs" resource_agent="ocf:pacemaker:Dummy" role="Stopped" target_role="Started" active="false" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="0"/>
+      <resource id="vip" resource_agent="ocf:pacemaker:Dummy" role="Stopped" target_role="Started" active="false" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="0"/>
+      <resource id="www" resource_agent="ocf:pacemaker:Dummy" role="Stopped" target_role="Stopped" active="false" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="0"/>
+    </group>
+  </resources>
+  <node_history/>
+  <status code="0" message="OK"/>
+</pacemaker-result>
+<!-- 1 -->

@@ -1,0 +1,2 @@
+<reason resource="loose" kind="unmanaged" name="loose" detail="" nodes="" effects="" />
+<!-- 1 -->
