@@ -16,7 +16,12 @@ export async function startDemoServer(
   env: NodeJS.ProcessEnv = {},
 ): Promise<StartedServer> {
   const child = spawn(EXPORTER_PATH, ['--demo', `--web.listen-address=${address}`], {
-    env: { ...process.env, TMPDIR: tempDir, ...env },
+    env: {
+      ...process.env,
+      TMPDIR: tempDir,
+      ...env,
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${env.NODE_OPTIONS ?? ''}`,
+    },
   });
   const closed = once(child, 'close');
   onTestFinished(async () => {

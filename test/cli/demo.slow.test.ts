@@ -42,7 +42,10 @@ let server: ChildProcess;
 beforeAll(async () => {
   const preload = `data:text/javascript,${encodeURIComponent(HOLD_FIRST_PHASE)}`;
   server = spawn(EXPORTER_PATH, ['--demo', ADDRESS_FLAG], {
-    env: { ...env, NODE_OPTIONS: `--import=${preload}` },
+    env: {
+      ...env,
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${preload}`,
+    },
     stdio: 'ignore',
   });
   const isReady = () =>

@@ -9,6 +9,7 @@ import { findFreePort } from '../support/free-port.ts';
 import { listCommands } from '../support/manual.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { type Browser, launchBrowser, type Page } from '../ui-tools/browser.ts';
+import '../support/hide-installation.mjs';
 
 const MANUAL = readFileSync('docs/prometheus.md', 'utf8');
 const ALERTS = [
@@ -66,8 +67,7 @@ test('the links of the dashboards open the entry of each alert, and the error co
 test('the links in the rules of every release open their entries', async () => {
   const links = listLinks('config/*.yml test/contracts/released/*/alerts.yml');
   expect(links.length).toBeGreaterThan(90);
-  // CorosyncExporterOld could fire only for an exporter that cannot run beside this one.
-  for (const link of links.filter((each) => !/(\{\{|exporterold)$/.test(each))) {
+  for (const link of links.filter((each) => !each.endsWith('{{'))) {
     const id = ALERTS.find((each) => link.endsWith(`#${each.toLowerCase()}`));
     expect(await open(link), link).toEqual(id ?? expect.any(String));
   }
