@@ -22,6 +22,7 @@ const withRoot = {
 };
 
 const CAPTURE_LOG = 'test/support/capture-log.ts';
+const HIDE_INSTALLATION = 'test/support/hide-installation.mjs';
 
 export default defineConfig({
   test: {
@@ -36,7 +37,7 @@ export default defineConfig({
           name: 'unit',
           // Evaluating the product's modules again for each file would take longer than the tests.
           isolate: false,
-          setupFiles: ['test/support/reset-worker.ts', CAPTURE_LOG],
+          setupFiles: ['test/support/reset-worker.ts', CAPTURE_LOG, HIDE_INSTALLATION],
           include: ['test/**/*.test.ts'],
           exclude: [...defaultExclude, 'test/**/*.{slow,tools,system}.test.ts'],
         },
@@ -46,13 +47,18 @@ export default defineConfig({
         test: {
           ...withoutRoot,
           name: 'slow',
-          setupFiles: [CAPTURE_LOG],
+          setupFiles: [CAPTURE_LOG, HIDE_INSTALLATION],
           include: ['test/**/*.slow.test.ts'],
         },
       },
       {
         // Needs the programs of test/setup, such as promtool and Chromium, but no cluster.
-        test: { ...withRoot, name: 'tools', include: ['test/**/*.tools.test.ts'] },
+        test: {
+          ...withRoot,
+          name: 'tools',
+          setupFiles: [HIDE_INSTALLATION],
+          include: ['test/**/*.tools.test.ts'],
+        },
       },
       {
         // Real clusters. They start after the other projects, which keep all cores busy.

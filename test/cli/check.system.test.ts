@@ -8,6 +8,7 @@ import { Lab } from '../lab/lab.ts';
 import { sendSignal } from '../lab/processes.ts';
 import {
   listPacemakerHelperPids,
+  PREDICTION_TIMEOUT_MS,
   startPacemakerHelper,
   startPacemakerWithResources,
 } from '../lab/services.ts';
@@ -48,7 +49,7 @@ async function expectOn(nodeid: number, status: number, title: RegExp) {
     return `${answer.code} ${answer.stdout}`;
   };
   await expect
-    .poll(() => ask('check'))
+    .poll(() => ask('check'), { timeout: PREDICTION_TIMEOUT_MS })
     .toMatch(
       new RegExp(
         `^${status} \\w+ - .*${title.source}.* \\(evaluated without the service\\) \\|`,

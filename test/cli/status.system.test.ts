@@ -10,11 +10,12 @@ import {
 } from '../lab/cluster-stack.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import { PREDICTION_TIMEOUT_MS } from '../lab/services.ts';
 import { findSchemaViolations } from '../support/documented-json.ts';
 
 // The tests run in order on one cluster, and ask node2. The group web starts on node1.
 
-const RETRY = { timeout: 400_000, interval: 1_000 };
+const RETRY = { timeout: PREDICTION_TIMEOUT_MS, interval: 1_000 };
 
 let lab: Lab;
 let site: ClusterStack;

@@ -6,7 +6,6 @@ import { expect, test } from 'vitest';
 import { DEFAULT_CONFIG_FILE } from '../../exporter/cli/commands.ts';
 import { getControlSocketPath } from '../../exporter/cli/control-socket.ts';
 import { getStateDirectory } from '../../exporter/cli/serve/state-directory.ts';
-import '../support/hide-installation.mjs';
 
 test.each([DEFAULT_CONFIG_FILE, getStateDirectory(), '/run/corosync-exporter/drbd'])(
   "neither a test nor a program that it starts sees this machine's %s",

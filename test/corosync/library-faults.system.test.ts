@@ -1,5 +1,9 @@
 import { expect, type TestContext, test } from 'vitest';
-import { readEvents, waitUntilRingIsStored } from '../history/lab-history.ts';
+import {
+  EXCHANGE_TIMEOUT_MS,
+  readEvents,
+  waitUntilRingIsStored,
+} from '../history/lab-history.ts';
 import {
   EXPORTER_PATH,
   Exporter,
@@ -13,6 +17,7 @@ import {
   failCall,
   killCorosyncDuringCall,
 } from '../lab/library-faults.ts';
+import { allowForDelay } from '../lab/processes.ts';
 
 const ALL = [1, 2, 3];
 
@@ -26,7 +31,7 @@ async function start(
 }
 
 const waitFor = (exporter: Exporter, condition: (scrape: Scrape) => boolean) =>
-  exporter.scrapeUntil(condition, 120_000, 500);
+  exporter.scrapeUntil(condition, allowForDelay(30), 500);
 const has = (series: string, expected: number | undefined) => (scrape: Scrape) =>
   scrape.value(series) === expected;
 const fires =
@@ -104,7 +109,7 @@ test.concurrent('an isolated node reports its loss of quorum while quorum_dispat
           (await readEvents(exporter)).filter(({ text }) =>
             /node3 (was|left|lost)|crashed|Corosync|Quorum/.test(text),
           ),
-        { interval: 1_000, timeout: 60_000 },
+        { interval: 1_000, timeout: EXCHANGE_TIMEOUT_MS },
       )
       .toMatchObject([{ text: expect.stringContaining('node3 was isolated') }]);
 });

@@ -7,7 +7,7 @@ import { Alertmanager, type DeliveredAlert } from '../lab/alertmanager.ts';
 import { createConfigFromManual } from '../lab/alertmanager-configs.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { collectOutput } from '../lab/processes.ts';
+import { allowForDelay, collectOutput } from '../lab/processes.ts';
 import { Prometheus, WITH_TARGET_LABEL_NODE } from '../lab/prometheus.ts';
 
 // Follows docs/prometheus.md, for an operator who already has an ordinary Alertmanager, and
@@ -27,7 +27,7 @@ afterAll(() => lab?.down());
 
 async function waitForDelivery(alert: string): Promise<DeliveredAlert> {
   await expect
-    .poll(() => alertmanager.findDelivery(alert), { timeout: 180_000 })
+    .poll(() => alertmanager.findDelivery(alert), { timeout: allowForDelay(60) })
     .toBeDefined();
   return alertmanager.findDelivery(alert) as DeliveredAlert;
 }
@@ -90,5 +90,7 @@ test('a loss of quorum opens a page of its own, with its cause and a next step, 
 
   lab.heal();
   // Without the route from the manual, this would take five minutes.
-  await expect.poll(() => findPage()?.resolvedAtMs, { timeout: 180_000 }).toBeDefined();
+  await expect
+    .poll(() => findPage()?.resolvedAtMs, { timeout: allowForDelay(60) })
+    .toBeDefined();
 });

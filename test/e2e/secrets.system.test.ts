@@ -15,8 +15,9 @@ import {
 } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { getStatefulAgentPath, Pacemaker } from '../lab/pacemaker.ts';
+import { allowForDelay } from '../lab/processes.ts';
 import { Prometheus } from '../lab/prometheus.ts';
-import { startPacemakerHelper } from '../lab/services.ts';
+import { PREDICTION_TIMEOUT_MS, startPacemakerHelper } from '../lab/services.ts';
 import { readBugReportBlock } from '../support/manual.ts';
 import { listRoutes } from '../support/routes.ts';
 
@@ -125,10 +126,13 @@ async function useSettings(settings: string): Promise<void> {
     `web.config.file: ${webConfigFile}\nlog.level: debug\n${settings}`,
   );
   peerMessages.length = 0;
-  await exporters.get(1)?.scrapeUntil(isUp, 300_000, 500);
+  await exporters.get(1)?.scrapeUntil(isUp);
   for (const cause of [/db failed on/, /web failed on node1/, /app cannot run on/])
     await expect
-      .poll(() => request('/api/v1/status'), { interval: 1_000 })
+      .poll(() => request('/api/v1/status'), {
+        interval: 1_000,
+        timeout: PREDICTION_TIMEOUT_MS,
+      })
       .toMatch(cause);
 }
 
@@ -147,7 +151,10 @@ async function repeatFailure(): Promise<void> {
     .poll(() => readStoredFailures().some(({ time }) => time >= startedAt))
     .toBe(true);
   await expect
-    .poll(() => request('/api/v1/status'), { interval: 1_000 })
+    .poll(() => request('/api/v1/status'), {
+      interval: 1_000,
+      timeout: PREDICTION_TIMEOUT_MS,
+    })
     .toMatch(/db failed on node1 and node2/);
 }
 
@@ -222,7 +229,10 @@ async function collectOutputs(): Promise<Map<string, string>> {
   // A report lacks the causes while the helper is simulating.
   outputs.set(
     'bug report',
-    await vi.waitFor(createBugReport, { timeout: 120_000, interval: 2_000 }),
+    await vi.waitFor(createBugReport, {
+      timeout: PREDICTION_TIMEOUT_MS,
+      interval: 2_000,
+    }),
   );
   expect(peerMessages).not.toEqual([]);
   return outputs.set('log', readLog()).set('peer messages', peerMessages.join('\n'));
@@ -244,7 +254,9 @@ function findMarkers(
 async function searchEverywhere(): Promise<Partial<Record<Secret, string[]>>> {
   const outputs = await collectOutputs();
   await expect
-    .poll(() => alertmanager.findDelivery('PacemakerResourceDown db'))
+    .poll(() => alertmanager.findDelivery('PacemakerResourceDown db'), {
+      timeout: allowForDelay(150),
+    })
     .toBeDefined();
   const sent = [alertmanager.notifications, await prometheus.listFiringAlerts()];
   outputs.set('notifications', JSON.stringify(sent));
@@ -287,7 +299,9 @@ test('with pacemaker.exit-reasons, only the exit reason appears, and not in the 
   await restartExporter(2, 'pacemaker.exit-reasons: true');
   await useSettings('pacemaker.exit-reasons: true');
   await repeatFailure();
-  await expect.poll(() => hasAnyNodeSentExitReason).toBe(true);
+  await expect
+    .poll(() => hasAnyNodeSentExitReason, { timeout: allowForDelay(60) })
+    .toBe(true);
   const { exitReason, ...others } = await searchEverywhere();
   expect(others).toEqual({});
   expect(exitReason).toEqual(

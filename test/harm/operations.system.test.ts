@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { allowForDelay } from '../lab/processes.ts';
 import { AdministeredCluster } from './administered-cluster.ts';
 import { SHORT_SEQUENCE, sequences } from './operations.ts';
 
@@ -7,7 +8,8 @@ import { SHORT_SEQUENCE, sequences } from './operations.ts';
 
 /** Corosync looks at the tracked statistics every 1.5 seconds. */
 const STATS_INTERVAL_MS = 1600;
-const SETTLE_TIMEOUT_MS = 240_000;
+/** Corosync and Pacemaker can each need half a minute for a change of the membership. */
+const SETTLE_TIMEOUT_MS = allowForDelay(60);
 
 for (const [name, operations] of Object.entries(sequences))
   describe(name, { tags: name === SHORT_SEQUENCE ? [] : 'soak/harm' }, () => {

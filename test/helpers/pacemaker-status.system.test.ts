@@ -4,10 +4,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Lab } from '../lab/lab.ts';
-import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
+import {
+  PREDICTION_TIMEOUT_MS,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from '../lab/services.ts';
 
 // Shorter than the ten minutes after which the helper repeats a prediction anyway.
-const PROMPTLY = { timeout: 400_000 };
+const WAIT = { timeout: PREDICTION_TIMEOUT_MS };
 
 let lab: Lab;
 beforeAll(async () => {
@@ -42,7 +46,7 @@ test('the simulation has the nodes of the running Corosync, whatever corosync.co
   );
   // With the node list of the file, the cause would be that the node "removed" is offline.
   await expect
-    .poll(() => readCurrent('losses.xml'), PROMPTLY)
+    .poll(() => readCurrent('losses.xml'), WAIT)
     .toMatch(/<reason resource="vip" [^>]*detail="pin"[^>]*\/>/);
   lab.node(1).configure(() => original);
   await run(`cibadmin --delete --xml-text '<rsc_location id="pin"/>'`);
@@ -59,8 +63,8 @@ test('a new owner of a ticket starts a new prediction', async () => {
     readCurrent('reasons.xml')
       ?.match(/<reason .*resource="vip".*/)?.[0]
       .match(/kind="(\w+)"/)?.[1];
-  await expect.poll(readCause, PROMPTLY).toBe('ticket');
+  await expect.poll(readCause, WAIT).toBe('ticket');
   await setOwner(-1);
-  await expect.poll(readCause, PROMPTLY).toBe('ticketLost');
+  await expect.poll(readCause, WAIT).toBe('ticketLost');
   expect(readOutput('configuration.xml')).not.toContain('ticket_state');
 });

@@ -9,7 +9,7 @@ import {
   startPacemakerWithResources,
   waitForResources,
 } from '../lab/services.ts';
-import { readEvents } from './lab-history.ts';
+import { EXCHANGE_TIMEOUT_MS, readEvents } from './lab-history.ts';
 
 // The event history on a real Pacemaker cluster, as the status page of node2 shows it. At
 // the start, node1 runs the group `web`.
@@ -93,10 +93,7 @@ test('a failover is listed in order, with the downtime of the service', async ()
   await expect
     .poll(readEventTitles)
     .toMatch(/nginx started on node[23].* node1 joined/);
-  await exporter.scrapeUntil(
-    ({ value }) => value(runningSeries('node1')) === 1,
-    400_000,
-  );
+  await exporter.scrapeUntil(({ value }) => value(runningSeries('node1')) === 1);
 });
 
 test('an exporter that starts later imports the failures that Pacemaker still lists', async () => {
@@ -107,7 +104,9 @@ test('an exporter that starts later imports the failures that Pacemaker still li
     .poll(async () => (await lab.exec(2, 'crm_mon', ['-1'])).stdout)
     .toContain('Failed Resource Actions');
   exporters[1] = new Exporter(lab, 2);
-  await expect.poll(() => readHistory(exporters[1])).toMatch(/vip failed on node/);
+  await expect
+    .poll(() => readHistory(exporters[1]), { timeout: EXCHANGE_TIMEOUT_MS })
+    .toMatch(/vip failed on node/);
 });
 
 // Pacemaker deletes the failure as soon as the node is fenced.

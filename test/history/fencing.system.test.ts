@@ -19,12 +19,17 @@ import {
   waitForMetric,
   waitUntilStored,
 } from './lab-fencing.ts';
-import { hasHistoryFile, readHistoryFile, readIncidentTitles } from './lab-history.ts';
+import {
+  EXCHANGE_TIMEOUT_MS,
+  hasHistoryFile,
+  readHistoryFile,
+  readIncidentTitles,
+} from './lab-history.ts';
 
 // Each test has node3 fenced for a reason that it knows. The agent confirms only after Corosync
 // has missed the node, as most real ones do.
 
-const WAIT = { interval: 2_000, timeout: 150_000 };
+const WAIT = { interval: 2_000, timeout: EXCHANGE_TIMEOUT_MS };
 
 interface Scenario {
   run(site: ClusterStack): Promise<void>;

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { bootNodes, type ClusterStack, cutPower } from '../lab/cluster-stack.ts';
 import type { Exporter } from '../lab/exporter.ts';
 import { pollUntil } from '../lab/processes.ts';
-import { hasHistoryFile, readHistoryFile } from './lab-history.ts';
+import { EXCHANGE_TIMEOUT_MS, hasHistoryFile, readHistoryFile } from './lab-history.ts';
 
 export async function waitFor(what: string, isSo: () => boolean | Promise<boolean>) {
-  if (!(await pollUntil(isSo, 150_000, 250)))
+  if (!(await pollUntil(isSo, EXCHANGE_TIMEOUT_MS)))
     throw new Error(`Never happened: ${what}`);
 }
 

@@ -8,12 +8,16 @@ import {
 import type { MembershipRecord } from '../../exporter/model/membership-record.ts';
 import type { Exporter } from '../lab/exporter.ts';
 import type { Lab } from '../lab/lab.ts';
+import { allowForDelay } from '../lab/processes.ts';
 import {
   type HistoryLine,
   type ListedDeparture,
   listDepartures,
   listHistoryLines,
 } from '../support/history-lines.ts';
+
+/** The exporters exchange their histories once the network has been calm for a while. */
+export const EXCHANGE_TIMEOUT_MS: number = allowForDelay(60);
 
 /** Returns the contents of a node's history file. */
 export const readHistoryFile = (lab: Lab, nodeid: number): string =>

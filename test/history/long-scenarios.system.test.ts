@@ -13,6 +13,7 @@ import { Lab } from '../lab/lab.ts';
 import { dropIncomingPackets } from '../lab/link-faults.ts';
 import { isFailure } from '../support/history-lines.ts';
 import {
+  EXCHANGE_TIMEOUT_MS,
   readDepartures,
   readEvents,
   readHistoryFile,
@@ -49,7 +50,7 @@ describe('on a real cluster', { timeout: 1_800_000 }, () => {
     await sleep(70_000);
     await bootNodes(site, 2);
     await expect
-      .poll(() => readIncidentTitles(getExporter(2)))
+      .poll(() => readIncidentTitles(getExporter(2)), { timeout: EXCHANGE_TIMEOUT_MS })
       .toEqual(['node3 left unexpectedly, quorum lost']);
     const [failure] = await readFailures(2);
     expect(failure?.time).toBeGreaterThan(failedAt);
@@ -78,7 +79,9 @@ describe('on a real cluster', { timeout: 1_800_000 }, () => {
     }
     for (const id of ALL)
       await expect
-        .poll(() => readIncidentTitles(getExporter(id)))
+        .poll(() => readIncidentTitles(getExporter(id)), {
+          timeout: EXCHANGE_TIMEOUT_MS,
+        })
         .toEqual([
           'node2 and node3 probably crashed or lost power one after another',
           'node3 probably crashed or lost power, quorum lost',
@@ -97,7 +100,7 @@ describe('on a real cluster', { timeout: 1_800_000 }, () => {
         );
       for (const observer of ALL.filter((other) => other !== id))
         await expect
-          .poll(() => readHistoryFile(lab, id))
+          .poll(() => readHistoryFile(lab, id), { timeout: EXCHANGE_TIMEOUT_MS })
           .toMatch(new RegExp(`"kind":"links".*"from":\\{"id":${observer},`));
       expect(await readLines()).toHaveLength(1);
     }
@@ -118,7 +121,9 @@ describe('on a real cluster', { timeout: 1_800_000 }, () => {
     }
     for (const id of ALL) {
       await expect
-        .poll(() => readIncidentTitles(getExporter(id)))
+        .poll(() => readIncidentTitles(getExporter(id)), {
+          timeout: EXCHANGE_TIMEOUT_MS,
+        })
         .toEqual([expect.stringMatching(/^Quorum lost/)]);
       expect(await readFailures(id)).toEqual([]);
     }
@@ -128,7 +133,9 @@ describe('on a real cluster', { timeout: 1_800_000 }, () => {
     await dropIncomingPackets(lab, { nodeid: 2, link: 1 }, 10);
     for (const id of ALL)
       await expect
-        .poll(() => readIncidentTitles(getExporter(id)))
+        .poll(() => readIncidentTitles(getExporter(id)), {
+          timeout: EXCHANGE_TIMEOUT_MS,
+        })
         .toContainEqual(expect.stringMatching(/unstable/));
   });
 });

@@ -10,6 +10,7 @@ import {
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import {
+  EXCHANGE_TIMEOUT_MS,
   readDepartures,
   readEvents,
   readHistoryFile,
@@ -37,7 +38,7 @@ const readEventTitles = async (nodeid: number) =>
 const expectIncidentOnEveryPage = async (title: RegExp) => {
   for (const id of ALL)
     await expect
-      .poll(() => readIncidentTitles(getExporter(id)))
+      .poll(() => readIncidentTitles(getExporter(id)), { timeout: EXCHANGE_TIMEOUT_MS })
       .toContainEqual(expect.stringMatching(title));
 };
 const readCrashes = async (nodeid: number) =>
@@ -87,7 +88,9 @@ test('self-fencing after a switch failure is listed after the link failures and 
   lab.partition([1], [2], [3]);
   for (const id of ALL) {
     await waitUntilRingIsStored(lab, [id], [id]);
-    await expect.poll(() => readHistoryFile(lab, id)).toContain('"connected":false');
+    await expect
+      .poll(() => readHistoryFile(lab, id), { timeout: EXCHANGE_TIMEOUT_MS })
+      .toContain('"connected":false');
   }
   // A crash that no node saw is dated at the last heartbeat, which must follow the events.
   const storedAt = Date.now();

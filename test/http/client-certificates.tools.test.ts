@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePort } from '../support/free-port.ts';
 import { tempDir } from '../support/temp-dir.ts';
-import '../support/hide-installation.mjs';
 
 // The exporter and a real Prometheus use the same web.yml, and must admit the same clients.
 

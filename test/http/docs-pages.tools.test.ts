@@ -9,7 +9,6 @@ import { findFreePort } from '../support/free-port.ts';
 import { listCommands } from '../support/manual.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { type Browser, launchBrowser, type Page } from '../ui-tools/browser.ts';
-import '../support/hide-installation.mjs';
 
 const MANUAL = readFileSync('docs/prometheus.md', 'utf8');
 const ALERTS = [

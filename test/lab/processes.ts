@@ -8,6 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 /** How long a wait lasts, unless it includes a delay of the product or of the cluster. */
 export const WAIT_TIMEOUT_MS = 60_000;
 
+/** Returns the timeout of a wait that includes such a delay, in milliseconds. */
+export const allowForDelay = (delaySeconds: number): number =>
+  1000 * delaySeconds + WAIT_TIMEOUT_MS;
+
 /**
  * The pause between two attempts of a wait. Most attempts start a process, so a shorter pause
  * would take CPU time from the cluster that the test is waiting for.

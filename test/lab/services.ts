@@ -4,11 +4,14 @@ import { join } from 'node:path';
 import type { Lab } from './lab.ts';
 import { listNamespaceProcesses } from './network.ts';
 import { getPacemakerDirectory, Pacemaker } from './pacemaker.ts';
-import { pollUntil, readProcFile, WAIT_TIMEOUT_MS } from './processes.ts';
+import { allowForDelay, pollUntil, readProcFile } from './processes.ts';
 import { currentBuild } from './releases.ts';
 
 /** A new cluster waits for dc-deadtime, 20 s by default, before it elects its controller. */
-const START_TIMEOUT_MS = 20_000 + WAIT_TIMEOUT_MS;
+const START_TIMEOUT_MS = allowForDelay(20);
+
+/** Before it simulates, the helper waits up to a minute for the cluster to settle. */
+export const PREDICTION_TIMEOUT_MS: number = allowForDelay(60);
 
 /** Starts Pacemaker on all nodes, with the group `web`, which prefers node1, and a clone. */
 export async function startPacemakerWithResources(lab: Lab): Promise<Pacemaker[]> {

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { MetricRegistry } from '../../exporter/metrics/registry.ts';
 import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
-import '../support/hide-installation.mjs';
 
 /** Runs `promtool check metrics`, and returns its findings. */
 function lintMetrics(text: string): readonly string[] {

@@ -11,7 +11,7 @@ export default defineConfig({
     tags: TAGS,
     tagsFilter: ['!slow && !soak/*'],
     isolate: false,
-    setupFiles: ['test/support/reset-worker.ts'],
+    setupFiles: ['test/support/reset-worker.ts', 'test/support/hide-installation.mjs'],
     include: process.env.MUTATION_TESTS?.split(' ').map((path) => `${path}*.test.ts`),
     exclude: [...defaultExclude, 'test/**/*.{slow,tools,system}.test.ts'],
   },

@@ -2,7 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EXPORTER_PATH, Exporter, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
+import {
+  PREDICTION_TIMEOUT_MS,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from '../lab/services.ts';
 
 let lab: Lab;
 beforeAll(async () => {
@@ -25,42 +29,45 @@ async function askReboot(node: string): Promise<string> {
   const { yes, reason } = JSON.parse(body);
   return JSON.stringify({ yes, reason });
 }
+const pollAnswer = (node: string) =>
+  expect.poll(() => askReboot(node), {
+    interval: 1_000,
+    timeout: PREDICTION_TIMEOUT_MS,
+  });
 const approval = (node: string) =>
   JSON.stringify({ yes: true, reason: `${node} may reboot.` });
 
 test('the decision follows a ban, a standby, a maintenance and a failed node', async () => {
   // From now on, node2 holds the reboot lock.
-  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
+  await pollAnswer('node2').toBe(approval('node2'));
   await run(
     1,
     'for node in node2 node3; do crm_resource --ban --resource vip --node $node; done',
   );
-  await expect
-    .poll(() => askReboot('node1'))
-    .toMatch(/web cannot fail over: .*banned from node2 and node3/);
-  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
+  await pollAnswer('node1').toMatch(
+    /web cannot fail over: .*banned from node2 and node3/,
+  );
+  await pollAnswer('node2').toBe(approval('node2'));
   const plugin = await lab.exec(1, EXPORTER_PATH, ['check']);
   expect(plugin).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(/^WARNING - .*PacemakerFailoverNotReady/),
   });
   await run(1, 'crm_resource --clear --resource vip');
-  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
+  await pollAnswer('node2').toBe(approval('node2'));
 
   await run(1, 'crm_standby --node node3 --update on');
-  await expect.poll(() => askReboot('node2')).toContain('node3 is in standby');
+  await pollAnswer('node2').toContain('node3 is in standby');
   await run(1, 'crm_standby --node node3 --delete');
-  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
+  await pollAnswer('node2').toBe(approval('node2'));
 
   // Pacemaker would leave web alone there, and start it elsewhere.
   await run(1, 'crm_attribute --node node1 --name maintenance --update true');
-  await expect
-    .poll(() => askReboot('node1'))
-    .toMatch(/Rebooting node1 would run \w+ twice/);
+  await pollAnswer('node1').toMatch(/Rebooting node1 would run \w+ twice/);
   await run(1, 'crm_attribute --node node1 --name maintenance --delete');
-  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
+  await pollAnswer('node2').toBe(approval('node2'));
 
   await lab.node(3).kill();
-  await expect.poll(() => askReboot('node2')).toContain('node3 is offline');
+  await pollAnswer('node2').toContain('node3 is offline');
   expect(await askReboot('node2')).toMatch(/Losing node2 would lose quorum/);
 });

@@ -1,10 +1,18 @@
 import { resolve } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Small files that run for minutes. */
+/** The files of the gate that run for minutes. */
 const LONG_FILES = [
-  resolve('test/life-cycle/sequence.system.test.ts'),
-  resolve('test/databases/sequence.system.test.ts'),
+  resolve('test/reboot-oracle/compare.tools.test.ts'),
+  resolve('test/dashboards/time-ranges.tools.test.ts'),
+  resolve('test/alert-timelines/timelines.tools.test.ts'),
+  resolve('test/e2e/secrets.system.test.ts'),
+  resolve('test/e2e/first-notification.system.test.ts'),
+  resolve('test/corosync/library-faults.system.test.ts'),
+  resolve('test/history/fencing.system.test.ts'),
+  resolve('test/reboot/blockers.system.test.ts'),
+  resolve('test/history/failover.system.test.ts'),
+  resolve('test/monitor/situations.system.test.ts'),
 ];
 
 const isLong = ({ moduleId }: TestSpecification): boolean =>

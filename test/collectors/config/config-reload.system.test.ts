@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, type Scrape } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { getLinkAddress } from '../../lab/network.ts';
+import { allowForDelay } from '../../lab/processes.ts';
 import { Prometheus } from '../../lab/prometheus.ts';
 
 let lab: Lab;
@@ -186,5 +187,7 @@ test('Prometheus discovers the cluster and a new node, and alerts after a restar
   prometheus.process.kill();
   await once(prometheus.process, 'exit');
   const restarted = new Prometheus(lab, options);
-  await expect.poll(() => restarted.firing()).toContain('CorosyncSilent');
+  await expect
+    .poll(() => restarted.firing(), { timeout: allowForDelay(60) })
+    .toContain('CorosyncSilent');
 });

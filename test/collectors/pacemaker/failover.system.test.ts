@@ -8,7 +8,11 @@ import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
 import { adaptToInstalledPacemaker } from '../../lab/pacemaker-release.ts';
-import { startPacemakerHelper, stopPacemakerHelper } from '../../lab/services.ts';
+import {
+  PREDICTION_TIMEOUT_MS,
+  startPacemakerHelper,
+  stopPacemakerHelper,
+} from '../../lab/services.ts';
 import { extractFix } from './assess.ts';
 
 // Predicts the failure of node1 on a real cluster, kills node1, and compares the outcome with
@@ -101,6 +105,7 @@ test('an attribute that crm_mon hides, such as node health, starts a new simulat
     await exporter.scrapeUntil(
       ({ value }) =>
         value('pacemaker_failover_ready{resource="mail",node="node1"}') === ready,
+      PREDICTION_TIMEOUT_MS,
     );
   }
   await run(2, `cibadmin --delete --xml-text '<rsc_location id="health"/>'`);
@@ -168,7 +173,9 @@ test('nothing fails over while the node has no usable fence device', async () =>
   // Imitates SBD without a stonith-watchdog-timeout.
   await run(2, 'crm_attribute --name have-watchdog --update true');
   await expect
-    .poll(() => predict(['vip', 'nginx', 'mail', 'db']))
+    .poll(() => predict(['vip', 'nginx', 'mail', 'db']), {
+      timeout: PREDICTION_TIMEOUT_MS,
+    })
     .toEqual(['stonith_admin --list-registered']);
   await run(2, 'crm_attribute --name have-watchdog --update false');
   const create = async (name: string, nodes: string) => {
@@ -179,7 +186,9 @@ test('nothing fails over while the node has no usable fence device', async () =>
   };
   await create('ipmi2', 'node2 node3');
   await expect
-    .poll(() => predict(['vip', 'nginx', 'mail', 'db']))
+    .poll(() => predict(['vip', 'nginx', 'mail', 'db']), {
+      timeout: PREDICTION_TIMEOUT_MS,
+    })
     .toEqual(['stonith_admin --list node1']);
   await create('ipmi1', 'node1');
   await predict([]);
@@ -188,7 +197,9 @@ test('nothing fails over while the node has no usable fence device', async () =>
   const enable = `${role} --delete-parameter target-role`;
   // The other two nodes run equally many resources, so either one can get the device.
   await expect
-    .poll(() => predict(['vip', 'nginx', 'mail', 'db']))
+    .poll(() => predict(['vip', 'nginx', 'mail', 'db']), {
+      timeout: PREDICTION_TIMEOUT_MS,
+    })
     .toEqual([expect.stringMatching(`^${enable} {3}# starts ipmi1 on node[23]$`)]);
   await fail(['vip', 'nginx', 'mail', 'db']);
   await repair([enable]);
@@ -220,10 +231,12 @@ async function predict(lost: readonly string[]): Promise<string[]> {
   await restartHelper();
   const ready = (service: string) =>
     `pacemaker_failover_ready{resource="${service}",node="node1"}`;
-  await exporter.scrapeUntil(({ value }) =>
-    everything.every(
-      (service) => value(ready(service)) === Number(!lost.includes(service)),
-    ),
+  await exporter.scrapeUntil(
+    ({ value }) =>
+      everything.every(
+        (service) => value(ready(service)) === Number(!lost.includes(service)),
+      ),
+    PREDICTION_TIMEOUT_MS,
   );
   const { services } = JSON.parse((await exporter.scrape('/api/v1/status')).body);
   const commands = lost.flatMap(

@@ -10,6 +10,7 @@ import { Pacemaker } from '../../lab/pacemaker.ts';
 import { isPacemaker20 } from '../../lab/pacemaker-release.ts';
 import {
   listPacemakerHelperPids,
+  PREDICTION_TIMEOUT_MS,
   startPacemakerHelper,
   startPacemakerWithResources,
   stopPacemakerHelper,
@@ -59,7 +60,9 @@ const isSimulationCurrent = () => {
 
 test('each configuration change is published within seconds', async () => {
   for (const tag of ['one', 'two', 'three', 'four']) {
-    await expect.poll(isSimulationCurrent).toBe(true);
+    await expect
+      .poll(isSimulationCurrent, { timeout: PREDICTION_TIMEOUT_MS })
+      .toBe(true);
     const xml = `<tags><tag id="${tag}"><obj_ref id="vip"/></tag></tags>`;
     await run(2, `cibadmin --modify --allow-create --scope tags --xml-text '${xml}'`);
     await expect
@@ -84,10 +87,13 @@ test('the prediction follows health attributes, which the crm_mon of Pacemaker 2
   await run(2, 'crm_resource --wait --timeout 60');
   await run(2, 'crm_attribute --name node-health-strategy --update migrate-on-red');
   await expect.poll(() => read('configuration')).toContain('migrate-on-red');
-  await expect.poll(isSimulationCurrent).toBe(true);
+  await expect.poll(isSimulationCurrent, { timeout: PREDICTION_TIMEOUT_MS }).toBe(true);
   await exporters[0]?.scrapeUntil(({ value }) => value(ready) === 1);
   await setHealth('red');
-  await exporters[0]?.scrapeUntil(({ value }) => value(ready) === 0);
+  await exporters[0]?.scrapeUntil(
+    ({ value }) => value(ready) === 0,
+    PREDICTION_TIMEOUT_MS,
+  );
 });
 
 test('after a node crashes, the other exporters show its resources on their new node as soon as crm_mon does', async () => {
@@ -201,7 +207,7 @@ test('no file that the exporter can read contains a password', async () => {
   await run(1, `cibadmin --create --scope resources --xml-text '${device}'`);
   expect(await run(1, 'cibadmin --query')).toMatch(/hostname.*secret/);
   await expect.poll(() => read('configuration')).toMatch(/id="ipmi"/);
-  await expect.poll(isSimulationCurrent).toBe(true);
+  await expect.poll(isSimulationCurrent, { timeout: PREDICTION_TIMEOUT_MS }).toBe(true);
   const files = await run(
     1,
     'find /run/corosync-exporter/ -maxdepth 1 -type f -exec cat {} +',

@@ -8,6 +8,7 @@ import {
   startClusterStack,
 } from '../../lab/cluster-stack.ts';
 import { Lab } from '../../lab/lab.ts';
+import { allowForDelay } from '../../lab/processes.ts';
 
 let site: ClusterStack;
 beforeAll(async () => {
@@ -73,10 +74,12 @@ test('the guests outside HA on a crashed node are reported until the node is bac
 test("a node's dead LRM is reported by another exporter while its own cannot read the HA status", async () => {
   site.haManager.stopHelper(2);
   site.haManager.deadLrms.add('node2');
-  await site.exporters[0]?.scrapeUntil(({ body }) =>
-    /^corosync_health_check\{check="ProxmoxHaDown",variant="lrm".*node="node2"/m.test(
-      body,
-    ),
+  await site.exporters[0]?.scrapeUntil(
+    ({ body }) =>
+      /^corosync_health_check\{check="ProxmoxHaDown",variant="lrm".*node="node2"/m.test(
+        body,
+      ),
+    allowForDelay(40),
   );
 });
 

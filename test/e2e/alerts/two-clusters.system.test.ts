@@ -5,7 +5,7 @@ import { Alertmanager } from '../../lab/alertmanager.ts';
 import { createOptionsWithStateDir, Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { runMayRebootOnNode } from '../../lab/may-reboot.ts';
-import { pollUntil } from '../../lab/processes.ts';
+import { allowForDelay, pollUntil } from '../../lab/processes.ts';
 import { Prometheus } from '../../lab/prometheus.ts';
 import { ruleFiles } from '../../support/rule-files.ts';
 import { expectFiring, parseExposition, type Series } from './promtool.ts';
@@ -152,10 +152,12 @@ test('a crash under the lock and a loss of quorum in the other cluster are both 
   const findSummary = (name: string) => () =>
     alertmanager.findDelivery(name)?.annotations.summary;
   await expect
-    .poll(findSummary('CorosyncDown'))
+    .poll(findSummary('CorosyncDown'), { timeout: allowForDelay(60) })
     .toBe('berlin: Corosync on node3 is not responding');
   expect(await prometheus.query(`${LOCK}{cluster="berlin"}`)).not.toEqual([]);
-  await expect.poll(findSummary('CorosyncQuorumLost')).toBe('quorum lost');
+  await expect
+    .poll(findSummary('CorosyncQuorumLost'), { timeout: allowForDelay(60) })
+    .toBe('quorum lost');
 });
 
 test('a shared label is notified', async () => {

@@ -7,7 +7,11 @@ import { findTextDefects } from '../../fault-injection/alert-text.ts';
 import { Alertmanager, type DeliveredAlert } from '../../lab/alertmanager.ts';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
-import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
+import {
+  allowForDelay,
+  collectOutput,
+  PIPED_SPAWN_OPTIONS,
+} from '../../lab/processes.ts';
 import { readRules } from '../alerts/promtool.ts';
 
 const ADDRESS = '127.0.0.1:8428';
@@ -110,7 +114,7 @@ test('vmalert notifies a loss of quorum, and then the interruption', async () =>
   lab.partition([1], [2], [3]);
 
   const findAlert = () => alertmanager.findDelivery('CorosyncQuorumLost');
-  await expect.poll(findAlert).toBeDefined();
+  await expect.poll(findAlert, { timeout: allowForDelay(45) }).toBeDefined();
   const alert = findAlert() as DeliveredAlert;
   expect(alert.annotations.summary).toBe('production: quorum lost');
   expect(alert.annotations.description).toMatch(

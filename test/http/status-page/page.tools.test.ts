@@ -14,7 +14,6 @@ import { buildCluster, buildPacemaker, buildResource } from '../../support/state
 import { type Browser, launchBrowser, type Page } from '../../ui-tools/browser.ts';
 import { requireUiTool } from '../../ui-tools/require.ts';
 import { buildClusterWithUnstableLink } from './unstable-link.ts';
-import '../../support/hide-installation.mjs';
 
 const url = 'http://127.0.0.1:15499/';
 let exporter: ChildProcess;
