@@ -8,7 +8,10 @@ import {
   parseSimulatedObstacles,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
-import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import type {
+  PacemakerState,
+  RebootSimulation,
+} from '../../../exporter/collectors/pacemaker/state.ts';
 import type {
   FailoverBlocker,
   HaServiceStatus,
@@ -205,9 +208,14 @@ export class Scheduler {
     );
   }
 
+  /** Returns the result of a node's simulated reboot. */
+  simulateReboot(node: string): RebootSimulation | undefined {
+    return parseRebootSimulation(this.#search('proof', node));
+  }
+
   /** Lists the risks of a node's simulated reboot, such as "stops db". */
   listRebootRisks(node: string): string[] | undefined {
-    return parseRebootSimulation(this.#search('proof', node))?.risks.map(
+    return this.simulateReboot(node)?.risks.map(
       ({ kind, resource }) => `${kind} ${resource}`,
     );
   }

@@ -144,3 +144,23 @@ test('a deleted resource that cannot stop is blocked, and a hanging shutdown nam
     { check: { id: 'PacemakerResourceDown', variant: 'blocked' } },
   ]);
 });
+
+test('a fence device that moves to the primary is not taken for a takeover of the database', () => {
+  const cluster = new Scheduler({
+    nodes: 3,
+    options: { 'stonith-enabled': 'true' },
+    attributes: { 1: { 'master-db': 50 }, 2: { 'master-db': 100 } },
+    resources: db + primitive('writer') + primitive('fence', { type: 'fence_xvm' }),
+    constraints: `${locate('fence', 'node1', '100')}${locate('fence', 'node2', '50')}
+      <rsc_location id="on-primary" rsc="writer"><rule id="rule" score="100">
+        <expression id="role" attribute="role" operation="eq" value="primary"/></rule></rsc_location>`,
+  });
+  for (const [node, role] of Object.entries({ node1: 'replica', node2: 'primary' }))
+    cluster.runCommand(
+      `crm_attribute --lifetime reboot --node ${node} --name role --update ${role}`,
+    );
+  cluster.settle();
+  expect(cluster.simulateReboot('node1')?.interruptions).toMatchObject([
+    { resource: 'writer', effect: 'mayMove' },
+  ]);
+});
