@@ -15,7 +15,11 @@ export const CorosyncExporterHelperMissing: CheckDefinition<'software' | 'node'>
   summary: '{software} is not monitored on {node}',
   impact:
     'Its metrics are missing and its checks do not run, so a fault can go unnoticed.',
-  rebootRefusal: { kind: 'unknown', permanent: true },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the nodes that run {software}, or every node for DRBD' },
+    kind: 'unknown',
+    permanent: true,
+  },
 };
 
 /** Fails when the output of a helper program lacks something that this exporter needs. */
@@ -26,8 +30,7 @@ export const CorosyncExporterHelperOutdated: CheckDefinition<'helper' | 'node'> 
   labels: ['helper', 'node'],
   summary: '{helper} on {node} is older than the exporter',
   impact: 'Some checks cannot run, and reboots are refused.',
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'unknown', permanent: true },
+  rebootRefusal: { nodes: 'all', kind: 'unknown', permanent: true },
 };
 
 /**
@@ -43,4 +46,5 @@ export const CorosyncExporterEmptySelection: CheckDefinition<'setting'> = {
   summary: 'The setting {setting} selects nothing',
   impact: 'The metrics that it should add are missing.',
   inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck'],
+  rebootRefusal: { kind: 'none', because: 'The decision does not use these metrics.' },
 };

@@ -62,6 +62,7 @@ interface WireReport extends WirePrediction {
   readonly age?: number | undefined;
   readonly hash?: number | undefined;
   readonly knownHash?: number | undefined;
+  readonly version?: number | undefined;
   readonly canWrite?: boolean | undefined;
   readonly unread?: readonly string[] | undefined;
   readonly links?: WireLinkQualityReport | undefined;
@@ -161,6 +162,7 @@ const toWireReport = (
   age: report.uptimeAtJoinSeconds,
   hash: report.configHash,
   knownHash: report.knownKeysHash,
+  version: report.configVersion,
   canWrite: report.isStateDirWritable,
   unread: report.pendingChanges,
   dryRun: true,
@@ -180,6 +182,7 @@ const fromWireReport = (report: WireReport): NodeReportSharedWithPeers => ({
   uptimeAtJoinSeconds: report.age,
   configHash: report.hash,
   knownKeysHash: report.knownHash,
+  configVersion: report.version,
   isStateDirWritable: report.canWrite,
   pendingChanges: report.unread,
   linkQuality: report.links && decodeLinkQualityReport(report.links),
@@ -270,6 +273,7 @@ const REPORT_FIELDS: FieldValidators<WireReport> = {
   age: optional(Number.isFinite),
   hash: optional(Number.isInteger),
   knownHash: optional(Number.isInteger),
+  version: optional(Number.isInteger),
   canWrite: optional(isBoolean),
   unread: optional(isStringList),
   links: optional(isWireLinkQualityReport),

@@ -18,8 +18,7 @@ export const CorosyncExporterCollectorFailed = defineCheck({
   summary: 'The {collector} collector failed on {node}',
   impact: 'Its metrics and checks can be missing, so a fault can go unnoticed.',
   perInstance: true,
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'unknown', permanent: false },
+  rebootRefusal: { nodes: 'all', kind: 'unknown', permanent: false },
   needs: ['collectorErrors', 'localNodeName'],
   find: ({ collectorErrors, localNodeName }, check) =>
     Object.entries(collectorErrors).map(([collector, cause]) =>
@@ -36,7 +35,11 @@ export const CorosyncExporterLimitExceeded = defineCheck({
   summary: 'The {input} on {node} exceeds a limit',
   impact: 'The results of the exporter can be incomplete, so a fault can go unnoticed.',
   perInstance: true,
-  rebootRefusal: { kind: 'unknown', permanent: true },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'every node, if the decision needs that input' },
+    kind: 'unknown',
+    permanent: true,
+  },
   needs: ['localNodeName'],
   uses: ['exceededLimits'],
   find: ({ exceededLimits = [], localNodeName }, check) =>
@@ -56,6 +59,10 @@ export const CorosyncExporterUnusedOverride = defineCheck({
   summary: 'The setting "{setting}" matches nothing',
   impact: 'It has no effect.',
   inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck', 'CorosyncNodeWithoutQuorum'],
+  rebootRefusal: {
+    kind: 'none',
+    because: 'A setting that matches nothing cannot lift a refusal.',
+  },
   needs: ['unusedOverrideKeys'],
   find: ({ unusedOverrideKeys }, check) =>
     unusedOverrideKeys.map((setting) =>

@@ -1,5 +1,5 @@
 import type { CheckFinder } from './check-finder.ts';
-import type { CheckRebootRefusal } from './reboot.ts';
+import type { RebootRefusal } from './reboot.ts';
 
 /**
  * How serious a problem is. `unknown` means that the exporter cannot see something that
@@ -13,6 +13,28 @@ export type Severity = 'critical' | 'warning' | 'unknown' | 'info';
  */
 export type InhibitingCheckReference =
   string | { readonly id: string; readonly equal: string };
+
+/** How a reboot is refused because of a failing health check. */
+export interface CheckRebootRefusal extends Pick<RebootRefusal, 'kind' | 'permanent'> {
+  /**
+   * The nodes that may not reboot: all, the one in the label `node`, or all others. With
+   * `chosenByProblem`, each problem lists them as `blocksRebootOf`, and the text describes them
+   * for the alert reference.
+   */
+  readonly nodes: 'all' | 'node' | 'others' | { readonly chosenByProblem: string };
+  /**
+   * A sentence with the way out, if the problem's command only shows the cause. `{name}` stands
+   * for the value of a label.
+   */
+  readonly wayOut?: string;
+}
+
+/** The decision that a failing health check forbids no reboot. */
+export interface NoRebootRefusal {
+  readonly kind: 'none';
+  /** One sentence: why the fault does no harm in a reboot, or which other check refuses. */
+  readonly because: string;
+}
 
 /**
  * Declares a health check. The alert rules, the alert reference and the validation of
@@ -100,15 +122,10 @@ export interface CheckDefinition<Label extends string = string> {
   /** The fault often causes others, so it is listed first within its severity. */
   readonly isLikelyCause?: boolean;
   /**
-   * Which nodes may not reboot while this check fails. `others` means all except the one in
-   * the label `node`.
+   * How `may-reboot` refuses while this check fails, or why it does not. While a check that can
+   * refuse cannot be evaluated, a reboot is not proven to be safe.
    */
-  readonly blocksRebootOf?: 'all' | 'others';
-  /**
-   * How `may-reboot` refuses. Every check whose problems can block a reboot declares this. While
-   * such a check cannot be evaluated, a reboot is not proven to be safe.
-   */
-  readonly rebootRefusal?: CheckRebootRefusal;
+  readonly rebootRefusal: CheckRebootRefusal | NoRebootRefusal;
   /** What the check needs, and how it is found. `defineCheck` sets it. */
   readonly finder?: CheckFinder;
 }

@@ -45,6 +45,8 @@ export interface NodeReportSharedWithPeers {
   readonly configHash?: number | undefined;
   /** A hash of the known keys only, which a node can compute without corosync.conf. */
   readonly knownKeysHash?: number | undefined;
+  /** The running `config_version`, or 0 without one. */
+  readonly configVersion?: number | undefined;
   /**
    * Pending changes on the node: corosync.conf keys that differ from the running
    * configuration, `certificates` if the qdevice certificates changed, and `drbd` if the

@@ -68,15 +68,6 @@ export interface UnprovenReboot extends RefusalDetails {
   readonly progress?: string | undefined;
 }
 
-/** How a reboot is refused because of a failing health check. */
-export interface CheckRebootRefusal extends Pick<RebootRefusal, 'kind' | 'permanent'> {
-  /**
-   * A sentence with the way out, if the problem's command only shows the cause. `{name}` stands
-   * for the value of a label.
-   */
-  readonly wayOut?: string;
-}
-
 /** What the operator learns about a reboot, besides whether it is approved. */
 export interface RebootAnnouncement {
   /** The services that the reboot interrupts. */

@@ -1,6 +1,7 @@
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { groupProblemsIntoMessages } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
+import type { CheckRebootRefusal } from '../model/check.ts';
 import type { Problem } from '../model/problem.ts';
 import { type RebootVerdict, SAFE } from '../model/reboot.ts';
 import { fillTemplate } from '../util/text.ts';
@@ -30,16 +31,16 @@ function judgeProblems(
   procedure?: readonly string[],
 ): RebootVerdict {
   const messages = groupProblemsIntoMessages(problems);
-  const harmful = problems.filter(
-    ({ check }) => check.rebootRefusal?.kind !== 'unknown',
-  );
+  const harmful = problems.filter((problem) => getRefusal(problem).kind !== 'unknown');
   const [first = problems[0]] = harmful;
   if (first === undefined) return SAFE;
   const details = {
     code: first.check.id,
     reason: `Do not reboot ${nodeName}. ${messages.map(({ text }) => text).join(' ')}`,
     // A passing problem, such as an offline node, can be the cause of the others.
-    permanent: procedure !== undefined || problems.every(isPermanent),
+    permanent:
+      procedure !== undefined ||
+      problems.every((problem) => getRefusal(problem).permanent),
     nextStep: procedure ? 'Follow these steps.' : describeNextStep(first),
     procedure,
   };
@@ -48,12 +49,18 @@ function judgeProblems(
   return { kind: 'unknown', ...details, unproven };
 }
 
-const isPermanent = ({ check, rebootRefusal }: Problem): boolean =>
-  rebootRefusal?.permanent ?? check.rebootRefusal?.permanent ?? false;
+/** Returns the refusal that a problem's check declares, with what the problem replaces. */
+function getRefusal({ check, rebootRefusal }: Problem): Partial<CheckRebootRefusal> {
+  return {
+    ...(check.rebootRefusal.kind !== 'none' && check.rebootRefusal),
+    ...rebootRefusal,
+  };
+}
 
-function describeNextStep({ check, labels, command, rebootRefusal }: Problem): string {
+function describeNextStep(problem: Problem): string {
+  const { labels, command, rebootRefusal } = problem;
   if (rebootRefusal?.nextStep !== undefined) return rebootRefusal.nextStep;
-  const wayOut = check.rebootRefusal?.wayOut;
+  const { wayOut } = getRefusal(problem);
   if (wayOut === undefined) return command;
   return `${fillTemplate(wayOut, (name) => labels[name] ?? '')} For details, run: ${command}`;
 }

@@ -1,6 +1,8 @@
 import { listEnabledCollectors } from '../collectors/index.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
+import { findNodesInGroup } from '../corosync/cpg-groups.ts';
 import type { ClusterState } from '../health/state.ts';
+import { PEER_REPORT_CPG_GROUP } from '../model/peers.ts';
 import { SAFE } from '../model/reboot.ts';
 import { formatList } from '../util/text.ts';
 import { type ExporterRebootBlocker, getReading } from './question.ts';
@@ -36,7 +38,8 @@ function listUnknownBlockingChecks(state: ClusterState): readonly string[] {
     for (const { id, rebootRefusal, finder } of checks) {
       const unknown = state.unknownChecks.get(id);
       // Several collectors can declare a check with the same ID.
-      if (!rebootRefusal || !unknown || unknown.check.finder !== finder) continue;
+      if (rebootRefusal.kind === 'none' || !unknown || unknown.check.finder !== finder)
+        continue;
       const { missingInputs } = unknown;
       if (missingInputs.length === 0 || !missingInputs.every(isExcused)) ids.add(id);
     }
@@ -54,5 +57,12 @@ function listDispensableInputs(state: ClusterState): readonly string[] {
     ...(lacksQuorumProvider ? ['quorum', 'votes'] : []),
     // The answer lists an unreadable corosync.conf as not checked.
     ...(pendingChanges ? ['configFile'] : []),
+    // The lock refuses if a member has no exporter, and names that member.
+    ...(lacksExporter(state) ? ['reportsOfAllMembers'] : []),
   ];
+}
+
+function lacksExporter(state: ClusterState): boolean {
+  const exporters = findNodesInGroup(state, PEER_REPORT_CPG_GROUP);
+  return exporters.length < (state.members?.length ?? 0);
 }

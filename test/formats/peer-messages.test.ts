@@ -58,6 +58,7 @@ const peerReport = fc.record<NodeReportSharedWithPeers>({
   uptimeAtJoinSeconds: optional(fc.nat()),
   configHash: optional(fc.nat()),
   knownKeysHash: optional(fc.nat()),
+  configVersion: optional(fc.nat()),
   isStateDirWritable: optional(fc.boolean()),
   pendingChanges: optional(texts),
   boot: optional(text),

@@ -40,6 +40,7 @@ const check: CheckDefinition = {
   labels: ['resource'],
   summary: '{resource} is down',
   impact: 'Clients cannot use it.',
+  rebootRefusal: { kind: 'none', because: 'It is a test.' },
 };
 const down = createProblem(check, { resource: 'web' }, { command: 'true' });
 

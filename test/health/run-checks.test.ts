@@ -27,6 +27,7 @@ const common = {
   labels: ['name'],
   summary: '',
   impact: '',
+  rebootRefusal: { kind: 'none', because: 'It is a test.' },
 } as const;
 const report = (check: CheckDefinition<'name'>, name: string): Problem =>
   createProblem(check, { name }, { command: 'true' });

@@ -26,6 +26,7 @@ const check: CheckDefinition = {
   labels: ['guest'],
   summary: '{guest} is paused',
   impact: '',
+  rebootRefusal: { kind: 'none', because: 'It is a test.' },
   isRecordedInHistory: true,
 };
 const buildAlert = (guest: string, state: Alert['state'] = 'firing'): Alert => ({

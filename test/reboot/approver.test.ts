@@ -146,6 +146,8 @@ describe('without Ceph', () => {
 
   test('a peer gets the verdict about any node, but the effects only for this one', async () => {
     const { reboots } = createRefreshing();
+    // The first read lacks the reports of the peers.
+    expect(await reboots.judge(1)).toMatchObject({ code: 'ChecksUnknown' });
     expect(await reboots.judge(1)).toMatchObject({ kind: 'safe', services: [] });
     expect(await reboots.judge(2)).toEqual({ kind: 'safe' });
   });

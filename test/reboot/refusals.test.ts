@@ -295,7 +295,7 @@ test('every health check that can block a reboot says whether waiting helps, and
   const blocking = [
     ...collectors.flatMap(({ checks }) => checks),
     ...listCheckDefinitionsInModule(exporterChecks),
-  ].filter((check) => check.blocksRebootOf ?? check.rebootRefusal);
+  ].filter(({ rebootRefusal }) => rebootRefusal.kind !== 'none');
   expect(blocking.length).toBeGreaterThan(50);
   const healthy = buildState({});
   const pair = buildState({ cluster: { nodes: 2 } });

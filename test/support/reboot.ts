@@ -29,9 +29,10 @@ export function decideReboot(
 ): RebootAnswer {
   const question = buildRebootQuestion(state, node, circumstances);
   const undeclared = findBlockingProblems(question.node.aliases, state).find(
-    ({ check }) => check.rebootRefusal === undefined,
+    ({ check }) => check.rebootRefusal.kind === 'none',
   );
-  if (undeclared) throw new Error(`${undeclared.check.id} lacks rebootRefusal`);
+  if (undeclared)
+    throw new Error(`${undeclared.check.id} declares that it refuses no reboot`);
   const verdict = judgeReboot({ ...state, groups: state.groups ?? [] }, question);
   return buildRebootAnswer(question.node.name, verdict, question.acceptsUnknown);
 }

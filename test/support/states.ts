@@ -168,6 +168,8 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     ),
     historyStartedAt: Date.UTC(2026, 11, 17),
     events: [],
+    // pacemaker-status also says so if a node has no sbd.
+    ...(pacemaker.status && { sbd: [], sbdTimeouts: { isDiskless: true } }),
     ...rest,
     pacemaker,
     proxmox: buildReading(rest.proxmox),

@@ -30,8 +30,7 @@ export const CorosyncNodeNotConfigured = defineCheck({
   impact: 'The other nodes can refuse it as a member.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   isLikelyCause: true,
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: true },
   needs: ['configuration', 'localId'],
   needsToResolve: ['currentConfiguration'],
   *find(state, check) {
@@ -59,6 +58,11 @@ export const CorosyncLoopbackOnly = defineCheck({
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   isLikelyCause: true,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'CorosyncOneVoteFromQuorumLoss already refuses the only node of a cluster.',
+  },
   needs: ['configuration'],
   *find({ configuration: { nodes } }, check) {
     const [node] = nodes;
@@ -87,6 +91,13 @@ export const CorosyncConfigReloadFailed = defineCheck({
     'Corosync keeps its old configuration, and will not start if the file is invalid.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
+  rebootRefusal: {
+    nodes: 'node',
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'The settings of {node} cannot be compared with those of the other nodes until a reload succeeds. Correct corosync.conf, and see the runbook "Reload Corosync".',
+  },
   needs: ['configuration', 'localNodeName'],
   needsToResolve: ['currentConfiguration'],
   uses: ['changedAddresses'],
@@ -105,6 +116,16 @@ export const CorosyncConfigDiffers = defineCheck({
   summary: 'The Corosync configuration of {node} differs',
   impact: 'The node may fail to rejoin the cluster after a restart.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    nodes: {
+      chosenByProblem:
+        '{node}. If config_version differs, the refusal is harmful, and includes every node that lacks the highest one',
+    },
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'Give all nodes the same corosync.conf, and see the runbook "Reload Corosync". If the difference is intended, and all nodes have the same config_version, repeat the command with --accept-unknown.',
+  },
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['currentConfiguration', 'reportsOfAllMembers'],
   uses: ['localId'],
@@ -121,7 +142,7 @@ export const CorosyncConfigNotLoaded = defineCheck({
   impact:
     'After a restart, the node could be isolated from nodes that still use the old settings.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['configFile'],
   uses: ['members', 'localId', 'changedAddresses'],
@@ -137,7 +158,7 @@ export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
   summary: 'corosync-qdevice on {node} uses old certificates',
   impact: 'The quorum server can refuse its next connection.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['pendingChanges'],
   uses: ['localId'],

@@ -62,9 +62,44 @@ export function* findNodesWithDifferingConfig(
       {
         cause: `it runs with other settings than ${reference.name}`,
         command: `${diff}   # then see CorosyncConfigDiffers in the alert reference`,
+        ...refuseDifferingNodes(node, state),
       },
     );
   }
+}
+
+/**
+ * Chooses the nodes that may not reboot while `outlier` has other settings. Corosync exits at its
+ * start if a member has a higher `config_version`, even if that member is the only one.
+ */
+function refuseDifferingNodes(
+  outlier: Node,
+  {
+    configuration,
+    peerReports,
+  }: FinderInputs<'configuration' | 'peerReports', 'localId'>,
+): Pick<Problem, 'blocksRebootOf' | 'rebootRefusal'> {
+  const versions = configuration.nodes
+    .filter(({ id }) => id in peerReports)
+    .map(({ id, name }) => ({
+      name,
+      version: peerReports[id]?.configVersion ?? Number.NaN,
+    }));
+  const highest = Math.max(...versions.map(({ version }) => version));
+  // Any node can be behind one that does not send its version.
+  if (Number.isNaN(highest)) return { blocksRebootOf: 'all' };
+  // Corosync without a config_version does not compare it.
+  const behind = versions
+    .filter(({ version }) => version > 0 && version < highest)
+    .map(({ name }) => name);
+  if (behind.length === 0) return { blocksRebootOf: [outlier.name] };
+  return {
+    blocksRebootOf: [...new Set([outlier.name, ...behind])],
+    rebootRefusal: {
+      kind: 'harmful',
+      nextStep: `Corosync would exit at its start on ${formatList(behind)}, because another node has the higher config_version ${highest}. Give all nodes the same corosync.conf, and see the runbook "Reload Corosync".`,
+    },
+  };
 }
 
 /**
@@ -106,7 +141,7 @@ export function* findUnappliedConfigChanges(
   for (const node of state.configuration.nodes) {
     const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
     const labels = { node: node.name };
-    const scope = { blocksRebootOf: [node.name], owners: [node.name] };
+    const scope = { owners: [node.name] };
     const keys = selectUnappliedConfigKeys(pendingChanges);
     const isInvalid = pendingChanges.includes(CONFIG_SYNTAX_ERROR_MARKER);
     if (isInvalid && keys.length > 0) {
@@ -159,7 +194,6 @@ export function* findUnappliedCertChanges(
       {
         cause: 'its certificates have changed, and it reads them only when it starts',
         command: wrapCommandInSshIfRemote(node, state.localId, SHOW_QDEVICE),
-        blocksRebootOf: [node.name],
         owners: [node.name],
       },
     );

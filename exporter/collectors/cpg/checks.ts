@@ -20,8 +20,7 @@ export const CorosyncCpgGroupIncomplete = defineCheck({
   summary: 'A cluster daemon is missing on {node}',
   impact: 'The node cannot take over the services that depend on {group}.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'others',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
   needs: ['configuration', 'members', 'groups'],
   uses: ['localId'],
   find: findCpgGroupsMissingAMember,
@@ -39,8 +38,12 @@ export const CorosyncDlmLockspaceUncontrolled = defineCheck({
     'GFS2, OCFS2 or shared LVM can hang on every node in the lockspace until {node} is fenced or rebooted.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   isLikelyCause: true,
-  blocksRebootOf: 'others',
-  rebootRefusal: { kind: 'harmful', permanent: true, wayOut: 'Reboot {node} first.' },
+  rebootRefusal: {
+    nodes: 'others',
+    kind: 'harmful',
+    permanent: true,
+    wayOut: 'Reboot {node} first.',
+  },
   needs: ['uncontrolledDlmLockspaces', 'localNodeName'],
   find: ({ uncontrolledDlmLockspaces, localNodeName: node }, check) =>
     uncontrolledDlmLockspaces.map((lockspace) =>

@@ -34,8 +34,7 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
     isRecordedInHistory: true,
     labels: ['resource', 'volume'],
     impact: 'The volume cannot be used.',
-    blocksRebootOf: 'all',
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     needs: ['status'],
     find: ({ status }, check) => [
       ...findVolumesWithoutData(status, check.noData),
@@ -47,7 +46,7 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
       summary: 'Possible DRBD split brain on {resource}',
       impact:
         'Both nodes may have written independently. If so, the changes of one of them will have to be discarded.',
-      rebootRefusal: { kind: 'harmful', permanent: true },
+      rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: true },
     },
     noData: {
       summary: 'No replica of {resource} is up to date',
@@ -64,8 +63,7 @@ export const DrbdBlocked = defineCheck({
   labels: ['resource'],
   summary: 'DRBD blocks I/O on {resource}',
   impact: 'The service that uses it hangs or gets I/O errors.',
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findBlockedPrimaries(status, check),
 });
@@ -79,7 +77,11 @@ export const DrbdCannotPromote = defineCheck({
   labels: ['resource', 'node'],
   summary: '{resource} cannot be promoted on {node}',
   impact: 'The service that uses it cannot fail over to {node}.',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the other nodes with a replica' },
+    kind: 'harmful',
+    permanent: false,
+  },
   needs: ['status'],
   find: ({ status }, check) => findBlockedSecondaries(status, check),
 });
@@ -97,7 +99,11 @@ export const DrbdQuorumAtRisk = defineCheck({
   labels: ['resource'],
   summary: '{resource} has no DRBD quorum to spare',
   impact: 'If another of its nodes fails, DRBD can block all writes.',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: {
+    nodes: { chosenByProblem: "the nodes that DRBD's quorum needs" },
+    kind: 'harmful',
+    permanent: false,
+  },
   needs: ['status'],
   find: ({ status }, check) => findQuorumRisks(status, check),
 });
@@ -111,6 +117,7 @@ export const DrbdSingleReplica = defineCheck({
   impact:
     'Its data is unavailable without {node}, so a reboot of that node is refused.',
   rebootRefusal: {
+    nodes: 'node',
     kind: 'harmful',
     permanent: true,
     wayOut:
@@ -130,7 +137,11 @@ export const DrbdCopyOld = defineCheckVariants(
     labels: ['resource', 'volume', 'node'],
     impact:
       'After a failover to {node}, the service could fail to start, or use old data.',
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: {
+      nodes: { chosenByProblem: 'the nodes that may have the only current replica' },
+      kind: 'harmful',
+      permanent: false,
+    },
     needs: ['status', 'offlineNodes'],
     find: ({ status, offlineNodes }, check) =>
       findOldReplicas(status, offlineNodes, check),
@@ -161,7 +172,11 @@ export const DrbdReplicaMismatch = defineCheck({
   labels: ['resource', 'volume', 'node'],
   summary: '{resource} on {node} has out-of-sync blocks',
   impact: 'After a failover, the service could read different data.',
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the node with the only other current replica' },
+    kind: 'harmful',
+    permanent: true,
+  },
   needs: ['status', 'offlineNodes'],
   find: ({ status, offlineNodes }, check) =>
     findMismatchedReplicas(status, offlineNodes, check),
@@ -179,8 +194,7 @@ export const DrbdDown = defineCheck({
   summary: 'The status of DRBD on {node} is unknown',
   impact: 'It is unknown whether the replicas on {node} are up to date.',
   perInstance: true,
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'unknown', permanent: false },
+  rebootRefusal: { nodes: 'all', kind: 'unknown', permanent: false },
   needs: ['isResponding', 'localNode'],
   find: function* ({ isResponding, localNode }, check) {
     if (isResponding) return;
@@ -221,6 +235,13 @@ export const DrbdCannotStart = defineCheck({
   summary: 'DRBD cannot start on {node}',
   impact:
     'The replicas on {node} receive no writes, and services that use them cannot fail over to {node}.',
+  rebootRefusal: {
+    nodes: 'node',
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'Install the DRBD module for the kernel that {node} boots next. If the reboot is to load that module, repeat the command with --accept-unknown.',
+  },
   needs: ['localNode'],
   uses: ['drbdModuleFault'],
   find: ({ drbdModuleFault, localNode }, check) =>
@@ -235,7 +256,7 @@ export const DrbdKernelModuleMissing = defineCheck({
   labels: ['node'],
   summary: 'The next kernel of {node} lacks DRBD',
   impact: 'After a reboot, the replicas on {node} would be unavailable.',
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
   needs: ['currentReports', 'configuration', 'localNode'],
   find: ({ currentReports: peerReports, configuration, localNode }, check) =>
     findNextKernelProblems({ peerReports, configuration }, localNode, check),

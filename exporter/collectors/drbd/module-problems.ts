@@ -43,7 +43,6 @@ export function* findNextKernelProblems(
           'dkms status',
           'then build or install the module for that kernel',
         ),
-        blocksRebootOf: [name],
         owners: [name],
       },
     );

@@ -142,7 +142,6 @@ export const findSingleReplicas = memoizeFinder(function* (
         {
           cause: `its data is on ${node} only`,
           command: formatDrbdadmStatusCommand(resource),
-          blocksRebootOf: [node],
         },
       );
     }

@@ -31,8 +31,7 @@ export const CorosyncNodeDroppingOut = defineCheck({
     '{node} can drop out or be fenced at any time, so the cluster cannot rely on its vote.',
   inhibitedBy: LINK_QUALITY_INHIBITORS,
   isLikelyCause: true,
-  blocksRebootOf: 'others',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
   needs: ['configuration', 'members', 'peerReports', 'events', 'time'],
   needsToResolve: ['links'],
   uses: ['localId'],
@@ -55,7 +54,14 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
       'Pacemaker, /etc/pve and other clients of Corosync can already be blocked at times. Nodes can drop out of the cluster and be fenced.',
     inhibitedBy: LINK_QUALITY_INHIBITORS,
     perInstance: true,
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: {
+      nodes: {
+        chosenByProblem:
+          'the nodes that are not at fault, unless another link is stable',
+      },
+      kind: 'harmful',
+      permanent: false,
+    },
     needs: ['linkFaults', 'peerReports', 'events', 'time', 'localNodeName'],
     needsToResolve: ['totem'],
     uses: ['configuration', 'members', 'localId', 'links', 'recentTotemErrors'],
@@ -71,6 +77,11 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
       forSeconds: MINUTE_SECONDS,
       labels: ['node'],
       summary: 'Corosync on {node} is losing packets',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'Corosync recovers from these losses, and the other variants refuse once a link is found to be unstable.',
+      },
       // A node that pauses or drops out takes the links of the healthy nodes down, too.
       inhibitedBy: [
         ...NO_STABLE_QUORUM_INHIBITORS,
@@ -104,6 +115,11 @@ export const CorosyncLinkSlow = defineCheckVariants(
     impact:
       'Cluster messages are delayed. If the delay grows, nodes can drop out of the cluster and be fenced.',
     inhibitedBy: LINK_QUALITY_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because:
+        'A slow link still delivers all messages, and CorosyncNetworkTrouble refuses if it loses some.',
+    },
     needs: ['linkFaults', 'latencyLimit', 'configuration', 'members'],
     needsToResolve: ['links'],
     uses: ['localId'],
@@ -135,6 +151,13 @@ export const CorosyncLinkMtuMismatch = defineCheckVariants(
       // knet takes a lost probe for one that was too large.
       { id: 'CorosyncNetworkTrouble', equal: 'link' },
     ],
+    rebootRefusal: {
+      nodes: 'node',
+      kind: 'unknown',
+      permanent: false,
+      wayOut:
+        'The cluster can stall when {node} rejoins, so set the same MTU on all of link {link}. If the reboot is to do that, repeat the command with --accept-unknown.',
+    },
     needs: ['linkFaults', 'peerReports', 'configuration', 'members'],
     needsToResolve: ['links'],
     uses: ['localId'],
@@ -152,6 +175,10 @@ export const CorosyncLinkMtuMismatch = defineCheckVariants(
     network: {
       labels: ['link'],
       summary: 'The MTU of link {link} differs between nodes',
+      rebootRefusal: {
+        kind: 'none',
+        because: 'A tunnel between two sites has a smaller MTU by design.',
+      },
     },
   },
 );
@@ -166,6 +193,10 @@ export const CorosyncLinkDown = defineCheckVariants(
     impact: 'The cluster works, but has less network redundancy.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
+    rebootRefusal: {
+      kind: 'none',
+      because: 'The node can rejoin over the link that works.',
+    },
     needs: ['configuration', 'members', 'peerReports'],
     needsToResolve: ['links'],
     uses: ['localId', 'localLinkFaults'],
@@ -196,6 +227,10 @@ export const CorosyncRingFaulty = defineCheck({
   impact: 'The cluster works, but has lost network redundancy.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'The node can rejoin over the ring that works.',
+  },
   needs: ['faultyRings'],
   *find({ faultyRings }, check) {
     for (const [ring, isFaulty] of faultyRings.entries()) {
@@ -222,6 +257,11 @@ export const CorosyncStarved = defineCheck({
   impact: 'A longer pause takes the node out of the cluster.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'The pause is over, and CorosyncNodeMissing refuses if a longer one takes the node out of the cluster.',
+  },
   needs: ['configuration', 'events', 'time'],
   uses: ['localId'],
   find: findSchedulingDelays,
@@ -237,6 +277,7 @@ export const CorosyncLinksShareInterface = defineCheckVariants(
     impact:
       'The links are not redundant: one failed network card, cable or switch port disconnects {node}.',
     inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+    rebootRefusal: { kind: 'none', because: 'A reboot needs only one working link.' },
     needs: ['linkInterfaces', 'localNodeName'],
     *find({ linkInterfaces, localNodeName: node }, { single, bond }) {
       const ports = linkInterfaces[0]?.ports ?? [];

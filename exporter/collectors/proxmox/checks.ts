@@ -44,7 +44,7 @@ export const ProxmoxStorageLost = defineCheck({
     { id: 'ProxmoxPvestatdDown', equal: 'node' },
   ],
   isLikelyCause: true,
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findLostStorages(status, check),
 });
@@ -58,7 +58,11 @@ export const ProxmoxPvestatdDown = defineCheck({
   summary: 'pvestatd on {node} is not reporting',
   impact: 'A crashed guest or a lost storage on {node} is not detected.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'unknown', permanent: false },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'every node except {node}, if HA is in use' },
+    kind: 'unknown',
+    permanent: false,
+  },
   needs: ['status'],
   find: ({ status }, check) => findSilentPvestatds(status, check),
 });
@@ -72,7 +76,7 @@ export const ProxmoxQdeviceInCluster = defineCheck({
   summary: 'The quorum server is a guest on {node}',
   impact: 'If {node} fails, the cluster loses its quorum.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
   needs: ['status', 'context'],
   needsToResolve: ['quorumMargins'],
   find: ({ status, context }, check) => checkQdeviceServer(status, context, check),
@@ -99,8 +103,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
   impact:
     'The node cannot change or start guests, and may reset itself if it runs HA guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: true },
   needs: ['hasHelper', 'isFilesystemStale', 'localNodeName'],
   find: function* ({ isFilesystemStale, localNodeName }, check) {
     if (!isFilesystemStale) return;
@@ -128,7 +131,7 @@ export const ProxmoxHaDown = defineCheckVariants(
     impact: 'Guests are not recovered after a failure.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     needs: ['isResponding', 'localNodeName'],
     needsToResolve: ['status', 'context'],
     uses: ['isFilesystemStale', 'isPveUnmounted', 'pveReadError'],
@@ -150,17 +153,20 @@ export const ProxmoxHaDown = defineCheckVariants(
       summary: 'The status of Proxmox VE on {node} is unknown',
       impact:
         'The state of the HA guests is unknown, and they may not be recovered after a failure.',
-      blocksRebootOf: 'all',
-      rebootRefusal: { kind: 'unknown', permanent: false },
+      rebootRefusal: { nodes: 'all', kind: 'unknown', permanent: false },
     },
     manager: {
       labels: [],
       summary: 'The HA manager is not active',
-      blocksRebootOf: 'all',
     },
     lrm: {
       summary: 'pve-ha-lrm on {node} is not responding',
       impact: 'The HA manager cannot start guests on {node}.',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'ProxmoxFailoverNotReady refuses the nodes whose guests could be sent there.',
+      },
     },
   },
 );
@@ -175,6 +181,11 @@ export const ProxmoxNoQuorumMargin = defineCheck({
   summary: 'HA cannot survive the next node failure',
   impact: 'Quorum would be lost, and every node with HA guests could reset itself.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'CorosyncOneVoteFromQuorumLoss and ProxmoxQdeviceInCluster refuse each node that quorum needs.',
+  },
   needs: ['status', 'context', 'quorumMargins'],
   find: ({ status, context }, check) =>
     isHaInUse(status) ? checkQuorumMargin(status, context, check) : [],
@@ -189,7 +200,7 @@ export const ProxmoxGuestLocked = defineCheck({
   impact:
     'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findLockedGuests(status.guests, check),
 });
@@ -203,6 +214,11 @@ export const ProxmoxGuestQueued = defineCheckVariants(
     labels: ['guest'],
     impact: 'The guest is not yet protected by HA.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because:
+        'An active HA manager picks up the guest within seconds, and ProxmoxHaDown refuses without one.',
+    },
     needs: ['status'],
     find: ({ status }, check) => findQueuedGuests(status, check),
   },
@@ -227,6 +243,11 @@ export const ProxmoxGuestsOutsideHa = defineCheck({
   summary: '{node} runs guests outside HA',
   impact: 'These guests stay down if {node} fails.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'The operator has left these guests out of HA, and the approval says how many will stop.',
+  },
   needs: ['status'],
   find: ({ status }, check) =>
     isHaInUse(status) ? findUnmanagedGuests(status, check) : [],
@@ -244,8 +265,7 @@ export const ProxmoxMaintenance = defineCheck({
   impact: 'The node cannot take over HA guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
-  blocksRebootOf: 'others',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
   needs: ['status', 'context'],
   find: ({ status, context }, check) =>
     findNodesOutOfService(status, context, 'maintenance', check),
@@ -264,8 +284,7 @@ export const ProxmoxNodeShuttingDown = defineCheck({
   summary: 'pve-ha-lrm on {node} is stopping or stopped',
   impact: 'The node cannot take over guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'others',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
   needs: ['status', 'context'],
   find: ({ status, context }, check) =>
     findNodesOutOfService(status, context, 'shutdown', check),
@@ -280,7 +299,11 @@ export const ProxmoxGuestDown = defineCheckVariants(
     labels: ['guest'],
     impact: 'Clients may be unable to use {guest}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: {
+      nodes: { chosenByProblem: 'the node of {guest}' },
+      kind: 'harmful',
+      permanent: false,
+    },
     needs: ['guestProblems'],
     find: ({ guestProblems }) => guestProblems,
   },
@@ -298,13 +321,13 @@ export const ProxmoxGuestDown = defineCheckVariants(
       pendingSeverity: 'warning',
       forSeconds: 15 * MINUTE_SECONDS,
       summary: '{guest} is still starting',
-      blocksRebootOf: 'all',
+      rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     },
     relocating: {
       pendingSeverity: 'warning',
       forSeconds: 15 * MINUTE_SECONDS,
       summary: '{guest} is down while it relocates',
-      blocksRebootOf: 'all',
+      rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     },
   },
 );
@@ -323,7 +346,11 @@ export const ProxmoxFailoverNotReady = defineCheck({
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
   ],
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the node of {guest}' },
+    kind: 'harmful',
+    permanent: false,
+  },
   needs: ['guestProblems'],
   find: ({ guestProblems }) => guestProblems,
 });
@@ -339,7 +366,11 @@ export const ProxmoxFailoverUnknown = defineCheck({
   impact:
     'The guest might stay down if its node failed, and a reboot of that node is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'unknown', permanent: false },
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the node of {guest}' },
+    kind: 'unknown',
+    permanent: false,
+  },
   needs: ['guestProblems'],
   find: ({ guestProblems }) => guestProblems,
 });
@@ -354,6 +385,11 @@ export const ProxmoxGuestsOutsideHaDown = defineCheckVariants(
     labels: ['node'],
     impact: 'No other node starts them. They may still be running on {node}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because:
+        'No reboot affects a stopped guest, and CorosyncNodeMissing refuses while the node is offline.',
+    },
     needs: ['status', 'events'],
     uses: ['interruptedGuestIds'],
     find: ({ status, events, interruptedGuestIds }, check) => [
@@ -386,6 +422,11 @@ export const ProxmoxTokenTimeoutTooLong = defineCheck({
   impact:
     'If one node fails, the 60 s watchdog can reset the healthy nodes before Corosync has formed a new membership.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'A node that shuts down cleanly tells the others, which then do not wait for the token timeout.',
+  },
   needs: ['status', 'confirmedConfig'],
   find: ({ status, confirmedConfig }, check) =>
     isHaArmed(status) ? checkFailureDetectionTime(confirmedConfig, check) : [],
@@ -401,6 +442,10 @@ export const ProxmoxSlowLacpBond = defineCheck({
   impact:
     'If a port of {device} fails without losing its carrier, LACP needs 90 s to notice. The HA watchdog resets nodes after 60 s.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'The delay follows the failure of a port, and not a reboot.',
+  },
   needs: ['status', 'linkInterfaces', 'localNodeName'],
   find: ({ status, linkInterfaces, localNodeName }, check) =>
     isHaArmed(status) ? checkLacpRate(linkInterfaces, localNodeName, check) : [],
@@ -413,8 +458,8 @@ export const ProxmoxStandalone = defineCheck({
   labels: ['node'],
   summary: '{node} is not in a cluster',
   impact: 'Nothing is monitored until it creates or joins a cluster.',
-  blocksRebootOf: 'all',
   rebootRefusal: {
+    nodes: 'all',
     kind: 'harmful',
     permanent: true,
     wayOut: 'Reboot {node} without may-reboot. Its guests stop with it.',

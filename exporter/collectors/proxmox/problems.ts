@@ -97,7 +97,6 @@ export function* findLostStorages(
       {
         cause: `pvestatd on ${node} no longer reports it as active, and it holds disks of ${count} running ${pluralize('guest', count)} (${formatList(guestIds)})`,
         command: formatStorageStatusCommand(node),
-        blocksRebootOf: [node],
         owners: [node],
       },
     );
@@ -124,7 +123,6 @@ export function* checkQdeviceServer(
       cause: `the guest ${guest} has the address of the quorum server`,
       command:
         'corosync-qdevice-tool -s   # the quorum server belongs on a machine outside the cluster',
-      blocksRebootOf: [node],
       owners: [node],
     },
   );
@@ -235,7 +233,6 @@ export const findLockedGuests = memoizeFinder(
           {
             cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
             command: formatActiveTasksCommand(node),
-            blocksRebootOf: [node],
             owners: [node],
           },
         ),

@@ -56,7 +56,17 @@ export function* findLowExpectedVotes(
   check: CheckDefinition<never>,
 ): Iterable<Problem> {
   const cause = explainLowQuorum(state);
-  if (cause) yield createProblem(check, {}, { cause, command: SHOW_VOTES_COMMAND });
+  if (cause === undefined) return;
+  // A node that starts has the file's expected votes until it hears the others.
+  const { nodes, expectedVotes } = state.configuration;
+  const blocksRebootOf = nodes
+    .filter(({ votes }) => expectedVotes > 0 && votes >= countMajority(expectedVotes))
+    .map(({ name }) => name);
+  yield createProblem(
+    check,
+    {},
+    { cause, command: SHOW_VOTES_COMMAND, blocksRebootOf },
+  );
 }
 
 function explainLowQuorum(
@@ -132,7 +142,6 @@ export function* findNodesWithUnknownMargin(
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: explainUnknownMargin(state, node.id),
       command: SHOW_VOTES_COMMAND,
-      blocksRebootOf: [node.name],
       owners: [node.name],
     });
   }

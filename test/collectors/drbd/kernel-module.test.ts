@@ -69,13 +69,13 @@ function createHost(files: Files, loadedVersion?: string) {
   };
 }
 
-test('DrbdCannotStart fails on a node that has a resource but no module, and allows a reboot', async () => {
+test('DrbdCannotStart fails on a node that has a resource but no module, and refuses its reboot', async () => {
   expect(await createHost({ ...configured, ...withoutModule })()).toMatchObject([
     {
       check: { id: 'DrbdCannotStart' },
       labels: { node: 'node1' },
       cause: `${root}/etc/drbd.d/db.res configures a resource, but kernel ${release()} has no DRBD module`,
-      blocksRebootOf: [],
+      blocksRebootOf: ['node1'],
     },
   ]);
 });

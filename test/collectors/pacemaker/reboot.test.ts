@@ -7,9 +7,7 @@ import {
 import { pacemakerReboot } from '../../../exporter/collectors/pacemaker/reboot-blocker.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
-import { createReading } from '../../../exporter/model/component.ts';
 import type { RebootAnswer } from '../../../exporter/model/reboot.ts';
-import { evaluate } from '../../support/evaluate.ts';
 import { buildRebootQuestion, decideReboot } from '../../support/reboot.ts';
 import {
   buildCluster,
@@ -136,10 +134,7 @@ function decide(
     failoverBlockers: [],
   };
   const peerReports = { 1: report, 2: report, 3: report };
-  return decideReboot(
-    evaluate({ ...buildCluster(), pacemaker: createReading(state), peerReports }),
-    node,
-  );
+  return decideReboot(buildCluster({ pacemaker: state, peerReports }), node);
 }
 
 const judgeSimulation = (state: ClusterState, node: string) =>

@@ -19,6 +19,11 @@ export const PacemakerFenceRace = defineCheck({
   summary: 'Both nodes could fence each other',
   impact: 'A network failure can power off both nodes at the same time.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'The race needs a network failure, and a node that shuts down cleanly is not fenced.',
+  },
   needs: ['status', 'configuration'],
   needsToResolve: ['votes'],
   find: (inputs, check) => findFenceRace(inputs.status, inputs, check),
@@ -34,6 +39,10 @@ export const PacemakerFencingTimeoutTooShort = defineCheckVariants(
     impact:
       'If a node fails and is not fenced in another way, its resources are not recovered.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because: 'A node that shuts down cleanly is not fenced.',
+    },
     // A helper without `sbdTimeouts` is older. It also omits `stonith-timeout`, which would
     // then seem to have its default.
     needs: ['status', 'sbdTimeouts'],
@@ -59,6 +68,10 @@ export const PacemakerFenceDeviceUnavailable = defineCheck({
   summary: 'Fence device {resource} is unavailable',
   impact: 'If a node cannot be fenced, Pacemaker does not recover its resources.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'PacemakerRebootUnsafe refuses a node that no other device can fence.',
+  },
   needs: ['assessment'],
   needsToResolve: ['simulation'],
   find: ({ assessment }, check) => findUnavailableFenceDevices(assessment, check),
@@ -74,6 +87,7 @@ export const PacemakerFencingDisabled = defineCheck({
   summary: 'Fencing is disabled',
   impact: 'After a failure, two nodes can run the same resource and corrupt its data.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'none', because: 'A clean shutdown needs no fencing.' },
   needs: ['status'],
   find: function* ({ status }, check) {
     if (status.fencingEnabled) return;

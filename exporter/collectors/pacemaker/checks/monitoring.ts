@@ -27,6 +27,10 @@ export const PacemakerNotRunning = defineCheck({
     'Nothing starts, monitors or recovers the services, so all of them can be down.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isMutedWith: 'PacemakerDown',
+  rebootRefusal: {
+    kind: 'none',
+    because: 'PacemakerDown fails at the same time, and refuses every node.',
+  },
   needs: ['mayBeInstalled', 'noController', 'savedServices'],
   *find({ savedServices }, check) {
     if (savedServices === 'none') return;
@@ -56,8 +60,7 @@ export const PacemakerDown = defineCheck({
     'The node may be unable to run or take over resources, and can block recovery on the others.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'unknown', permanent: false },
+  rebootRefusal: { nodes: 'all', kind: 'unknown', permanent: false },
   needs: ['isResponding', 'localNodeName'],
   find: function* ({ isResponding, localNodeName }, check) {
     if (isResponding) return;

@@ -23,8 +23,7 @@ export const PacemakerNodeUnclean = defineCheckVariants(
     labels: ['node'],
     impact: 'Pacemaker does not recover the resources that might still run on {node}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    blocksRebootOf: 'all',
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     needs: ['status', 'removedNodes'],
     needsToResolve: ['groups'],
     find: ({ status, removedNodes, groups }, check) => [
@@ -45,7 +44,7 @@ export const PacemakerNodeUnclean = defineCheckVariants(
       pendingSeverity: 'info',
       summary: '{node} has not finished joining',
       impact: 'Pacemaker starts nothing on {node}, and recovery can stop on all nodes.',
-      blocksRebootOf: 'others',
+      rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
     },
   },
 );
@@ -60,6 +59,11 @@ export const PacemakerStaleNode = defineCheck({
   impact: 'With fencing, Pacemaker may try to fence it before it starts resources.',
   isLikelyCause: true,
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'PacemakerNodeUnclean refuses if Pacemaker wants to fence the removed node.',
+  },
   needs: ['status', 'removedNodes', 'configuration'],
   find: ({ status, removedNodes }, check) =>
     findRemovedNodes(status, removedNodes, check),
@@ -75,8 +79,7 @@ export const PacemakerNoDc = defineCheck({
   summary: 'Pacemaker has no Designated Controller',
   impact: 'Running resources continue, but none is started or recovered.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'all',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findMissingDc(status, check),
 });
@@ -91,7 +94,7 @@ export const PacemakerUnattended = defineCheckVariants(
     labels: ['node'],
     impact: 'Pacemaker does not recover the affected resources after a failure.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
     needs: ['status'],
     find: ({ status }, check) => findMaintenanceProblems(status, check),
   },
@@ -100,31 +103,38 @@ export const PacemakerUnattended = defineCheckVariants(
       isPlannedWork: true,
       summary: '{node} is in standby',
       impact: 'The node cannot take over resources.',
-      blocksRebootOf: 'others',
     },
     pending: {
       isPlannedWork: true,
       summary: '{node} has not joined Pacemaker',
       impact: 'The node cannot take over resources.',
-      blocksRebootOf: 'others',
     },
     maintenance: {
       isPlannedWork: true,
       summary: '{node} is in maintenance',
       impact:
         'While {node} is up, Pacemaker does not monitor or recover its resources.',
-      blocksRebootOf: 'others',
     },
     cluster: {
       isPlannedWork: true,
       labels: [],
       summary: 'The cluster is in maintenance mode',
       impact: 'Pacemaker does not monitor or recover any resource.',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'The simulation of the reboot shows which unmanaged resources would stay down, run twice or block the shutdown.',
+      },
     },
     unmanaged: {
       labels: ['resource'],
       summary: '{resource} is unmanaged',
       impact: 'Pacemaker does not recover {resource} after a failure.',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'The simulation of the reboot shows which unmanaged resources would stay down, run twice or block the shutdown.',
+      },
     },
   },
 );
@@ -142,8 +152,7 @@ export const PacemakerNodeShuttingDown = defineCheck({
   summary: 'Pacemaker on {node} is still shutting down',
   impact: 'The node cannot reboot until its resources have stopped.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'others',
-  rebootRefusal: { kind: 'harmful', permanent: false },
+  rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findNodeShutdownProblems(status, check),
 });

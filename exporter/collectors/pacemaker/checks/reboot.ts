@@ -13,7 +13,7 @@ export const PacemakerRebootWouldDuplicateResource = defineCheck({
   summary: 'Rebooting {node} would run {resource} twice',
   impact: 'Both instances could write to the same data, so the reboot is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
   needs: ['riskProblems', 'rebootProblems'],
   needsToResolve: ['simulation'],
   find: ({ riskProblems, rebootProblems }) => riskProblems.concat(rebootProblems),
@@ -30,6 +30,7 @@ export const PacemakerRebootWouldStopResource = defineCheck({
     'The resource would be down until the node returns, so the reboot is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: {
+    nodes: 'node',
     kind: 'harmful',
     permanent: true,
     wayOut:
@@ -53,7 +54,7 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     labels: ['resource', 'node'],
     impact: 'The reboot of {node} is refused.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    rebootRefusal: { kind: 'harmful', permanent: true },
+    rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
     needs: ['rebootProblems'],
     needsToResolve: ['simulation'],
     find: ({ rebootProblems }) => rebootProblems,
@@ -70,7 +71,7 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     remainsDown: { summary: '{resource} would not start again' },
     uncertain: {
       summary: 'Rebooting {node} might stop {resource}',
-      rebootRefusal: { kind: 'unknown', permanent: true },
+      rebootRefusal: { nodes: 'node', kind: 'unknown', permanent: true },
     },
     degraded: {
       summary: '{resource} would lose a second instance',

@@ -22,6 +22,10 @@ export const PacemakerResourceFailing = defineCheck({
   summary: '{resource} keeps failing on {node}',
   impact: 'Each failure can interrupt {resource}.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'The resource is running again, or else PacemakerResourceDown refuses.',
+  },
   needs: ['status', 'time'],
   find: ({ status, time }, check) => findRepeatedFailures(status, time, check),
 });
@@ -36,6 +40,11 @@ export const PacemakerConfigInvalid = defineCheck({
   impact:
     'Pacemaker ignores the invalid parts or uses defaults, so it may not act as intended after a failure.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'The simulation of the reboot uses the same configuration, so it shows what the errors do.',
+  },
   // crm_verify runs after the simulation, so its errors may be those of an earlier CIB.
   needs: ['simulation', 'crmVerifyErrors'],
   find: ({ crmVerifyErrors }, check) => findCrmVerifyErrors(crmVerifyErrors, check),
@@ -51,8 +60,7 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     concernsService: true,
     impact: 'The instances can write to the same data and corrupt it.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    blocksRebootOf: 'all',
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     needs: ['assessment'],
     find: ({ assessment }, check) => findMultipleActiveProblems(assessment, check),
   },
@@ -81,6 +89,11 @@ export const PacemakerResourceRanTwice = defineCheck({
     { id: 'PacemakerResourceDuplicate', equal: 'resource' },
   ],
   reportsPastEvent: true,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'It reports a past event, and PacemakerResourceDuplicate refuses while the overlap lasts.',
+  },
   needs: ['status', 'events', 'time'],
   find: ({ status, events, time }, check) =>
     findPastDuplicates(status, events, time, check),
@@ -94,6 +107,10 @@ export const PacemakerCloneNotInterleaved = defineCheck({
   summary: 'The clone of {resource} is not interleaved',
   impact: 'It restarts on all nodes whenever one node rejoins.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'The clone starts again by itself, and the approval lists its restart.',
+  },
   needs: ['riskProblems'],
   needsToResolve: ['simulation'],
   find: ({ riskProblems }) => riskProblems,
@@ -109,6 +126,11 @@ export const PacemakerCloneDegraded = defineCheckVariants(
     labels: ['resource', 'node'],
     impact: 'The other instances continue, with less redundancy.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because:
+        'PacemakerRebootUnsafe refuses the nodes whose reboot would stop a second instance.',
+    },
     needs: ['riskProblems', 'serviceProblems'],
     needsToResolve: ['simulation'],
     find: ({ riskProblems, serviceProblems }) => [...serviceProblems, ...riskProblems],
@@ -123,13 +145,21 @@ export const PacemakerCloneDegraded = defineCheckVariants(
     failed: {
       // During a planned start or stop, crm_mon can also show a failure that is over.
       summary: '{resource} is marked as failed on {node}',
-      rebootRefusal: { kind: 'harmful', permanent: false },
+      rebootRefusal: {
+        nodes: { chosenByProblem: 'the nodes that run {resource}' },
+        kind: 'harmful',
+        permanent: false,
+      },
     },
     notReplicating: {
       summary: '{resource} is not replicating on {node}',
       impact:
         'This replica cannot take over, and synchronous commits can hang if another one stops.',
-      rebootRefusal: { kind: 'harmful', permanent: false },
+      rebootRefusal: {
+        nodes: { chosenByProblem: 'the nodes with a working instance of {resource}' },
+        kind: 'harmful',
+        permanent: false,
+      },
     },
   },
 );
@@ -142,6 +172,10 @@ export const PacemakerMonitorMissing = defineCheck({
   summary: '{resource} has no recurring monitor',
   impact: 'Pacemaker does not notice if it crashes.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'Pacemaker stops and starts the resource without a recurring monitor.',
+  },
   // The first monitor runs a moment after the start.
   needs: ['status', 'simulation'],
   find: ({ status }, check) => findResourcesWithoutMonitor(status, check),

@@ -25,6 +25,13 @@ export const PacemakerSbdDown = defineCheck({
   impact:
     'Fencing {node} through SBD can appear to succeed while it keeps running, so resources could run twice.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    nodes: 'node',
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'Pacemaker may not start on {node} without sbd, so correct the error in the log of sbd. If the reboot is to start sbd, repeat the command with --accept-unknown.',
+  },
   needs: ['mayBeInstalled', 'groups', 'members', 'configuration'],
   uses: ['localId'],
   find: (inputs, check) => findNodesWithoutSbd(inputs, 'stopped', check),
@@ -42,6 +49,11 @@ export const PacemakerSbdMissing = defineCheck({
   summary: '{node} runs Pacemaker without sbd',
   impact: 'The node would ignore a fencing request through SBD.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'Some clusters use sbd on certain nodes only, and Pacemaker has started on this one without it.',
+  },
   needs: ['mayBeInstalled', 'groups', 'members', 'configuration'],
   uses: ['localId'],
   find: (inputs, check) => findNodesWithoutSbd(inputs, 'neverSeen', check),
@@ -58,6 +70,13 @@ export const PacemakerSbdCannotFence = defineCheck({
     'A fencing message must reach more than half of the SBD devices, so {node} can fence no other node with them.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
+  rebootRefusal: {
+    nodes: 'all',
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'Without its devices, sbd does not start on {node}, and can reset it when another node leaves. Restore {device}. If only a reboot of {node} can do that, repeat the command there with --accept-unknown.',
+  },
   needs: ['mayBeInstalled', 'sbd', 'localNodeName'],
   find: ({ sbd, localNodeName }, check) =>
     canSbdFence(sbd) ? [] : findLostSbdDevices(sbd, localNodeName, check),
@@ -74,6 +93,10 @@ export const PacemakerSbdDeviceDown = defineCheck({
   impact: 'Fencing has lost redundancy, and may wait for the device.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'sbd starts and fences with the remaining devices.',
+  },
   needs: ['mayBeInstalled', 'sbd', 'localNodeName'],
   find: ({ sbd, localNodeName }, check) =>
     canSbdFence(sbd) ? findLostSbdDevices(sbd, localNodeName, check) : [],
@@ -89,6 +112,13 @@ export const PacemakerSbdTimeoutConflict = defineCheckVariants(
     impact:
       'The other nodes could start its resources before {node} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: {
+      nodes: 'node',
+      kind: 'harmful',
+      permanent: true,
+      wayOut:
+        'Correct the timeouts, as PacemakerSbdTimeoutConflict in the alert reference describes. The refusal ends when the settings agree, before sbd has restarted.',
+    },
     needs: ['status', 'sbdTimeouts', 'localNodeName'],
     needsToResolve: ['configuration'],
     find: (inputs, check) =>
@@ -110,6 +140,10 @@ export const PacemakerSbdTimeoutConflict = defineCheckVariants(
       summary: 'The SBD start delay of {node} is too short',
       impact:
         'After a reset, {node} could rejoin before the other nodes have noticed its failure.',
+      rebootRefusal: {
+        kind: 'none',
+        because: 'The other nodes notice a clean shutdown at once.',
+      },
     },
   },
 );

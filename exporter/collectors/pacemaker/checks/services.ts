@@ -19,7 +19,13 @@ export const PacemakerResourceDown = defineCheckVariants(
       ...NO_STABLE_QUORUM_INHIBITORS,
       { id: 'PacemakerResourceStarting', equal: 'resource' },
     ],
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: {
+      nodes: {
+        chosenByProblem: 'the nodes that run a part of {resource}, or could start it',
+      },
+      kind: 'harmful',
+      permanent: false,
+    },
     needs: ['serviceProblems'],
     // An old helper cannot tell a resource that is down from one that was disabled. The
     // simulation is not needed: a running resource passes, and a stopped one is reported as
@@ -64,8 +70,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
     concernsService: true,
     impact: 'Clients may be unable to use {resource} until it has started.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    blocksRebootOf: 'all',
-    rebootRefusal: { kind: 'harmful', permanent: false },
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
     needs: ['serviceProblems'],
     find: ({ serviceProblems }) => serviceProblems,
   },
@@ -94,7 +99,14 @@ export const PacemakerFailoverNotReady = defineCheck({
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'PacemakerFailoverUnknown', equal: 'resource' },
   ],
-  rebootRefusal: { kind: 'harmful', permanent: true },
+  rebootRefusal: {
+    nodes: {
+      chosenByProblem:
+        '{node}, unless the simulation shows that a clean reboot does no harm',
+    },
+    kind: 'harmful',
+    permanent: true,
+  },
   needs: ['serviceProblems'],
   needsToResolve: ['simulation', 'localPrediction'],
   find: ({ serviceProblems }) => serviceProblems,
@@ -113,7 +125,14 @@ export const PacemakerFailoverUnknown = defineCheck({
   summary: 'Failover of {resource} is uncertain',
   impact: 'The resource might stay down if its node failed.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: { kind: 'unknown', permanent: false },
+  rebootRefusal: {
+    nodes: {
+      chosenByProblem:
+        'the nodes that run {resource}, unless the simulation shows that a clean reboot does no harm',
+    },
+    kind: 'unknown',
+    permanent: false,
+  },
   needs: ['serviceProblems'],
   find: ({ serviceProblems }) => serviceProblems,
 });

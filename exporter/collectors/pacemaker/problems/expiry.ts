@@ -20,7 +20,7 @@ export function allowForExpiry(
   const mayPass = ({ check }: Problem): boolean =>
     check.id === PacemakerResourceDown.stopped.id
       ? failureSeconds <= MAX_OUTAGE_WAIT_SECONDS
-      : check.rebootRefusal?.kind === 'harmful';
+      : check.rebootRefusal.kind === 'harmful';
   return Array.from(problems, (problem) =>
     mayPass(problem)
       ? { ...problem, rebootRefusal: { ...problem.rebootRefusal, permanent: false } }

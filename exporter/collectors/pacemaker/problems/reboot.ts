@@ -101,7 +101,7 @@ export function* findRebootProblems(
   // The operator can accept what is unknown, or a loss of quorum, so neither may hide a harm.
   const blocking = refusing.filter(
     ({ check, followsFromQuorumLoss }) =>
-      check.rebootRefusal?.kind !== 'unknown' && !followsFromQuorumLoss,
+      check.rebootRefusal.kind !== 'unknown' && !followsFromQuorumLoss,
   );
   const refusedServices = new Set(refusing.map(({ labels }) => labels.resource));
   const covered = new Set(blocking.map(({ labels }) => labels.resource));
@@ -132,7 +132,7 @@ export const createRebootWouldStopProblem = (resource: string, node: string): Pr
     {
       cause: `after a shutdown of ${node}, Pacemaker would not run it on any node`,
       command: showConstraints(resource),
-      ...blockNode(node),
+      owners: [node],
     },
   );
 
@@ -149,14 +149,12 @@ export const createRebootWouldDuplicateProblem = (
       cause: `${resource} is unmanaged on ${node}, so Pacemaker would start it on ${otherNode} without stopping it first`,
       command: explainObstacleWithNextStep({ kind: 'maintenance', nodes: [node] })
         .command,
-      ...blockNode(node),
+      owners: [node],
     },
   );
 
 const showConstraints = (resource: string): string =>
   sh`crm_resource --constraints --resource ${resource}   # shows its dependencies`;
-
-const blockNode = (node: string) => ({ blocksRebootOf: [node], owners: [node] });
 
 function reportRisk(
   { kind, resource, otherNode, attribute }: RebootRisk,
@@ -172,7 +170,7 @@ function reportRisk(
     createProblem(
       variants[variant],
       { resource, node },
-      { cause, command, ...blockNode(node) },
+      { cause, command, owners: [node] },
     );
   switch (kind) {
     case 'stops':
@@ -189,7 +187,7 @@ function reportRisk(
         {
           cause: `Pacemaker would fence ${otherNode} during the reboot`,
           command: 'crm_mon --one-shot --inactive --failcounts',
-          ...blockNode(node),
+          owners: [node],
         },
       );
     case 'remainsDown':
@@ -209,7 +207,7 @@ function reportRisk(
             nextStep:
               'Check what the rule does after the takeover, then repeat the command with --accept-unknown.',
           },
-          ...blockNode(node),
+          owners: [node],
         },
       );
     case 'degraded':
@@ -251,7 +249,7 @@ function reportHangingShutdown(node: string, state: PacemakerState): Problem {
   return createProblem(
     checks.PacemakerRebootUnsafe.hangs,
     { node },
-    { cause: text, command, ...blockNode(node) },
+    { cause: text, command, owners: [node] },
   );
 }
 
@@ -268,6 +266,6 @@ function* findUnfenceableNode(node: string, state: PacemakerState): Iterable<Pro
   yield createProblem(
     checks.PacemakerRebootUnsafe.unfenceable,
     { node },
-    { cause: text, command, ...blockNode(node) },
+    { cause: text, command, owners: [node] },
   );
 }

@@ -232,7 +232,7 @@ test('a smaller MTU between two sites never fires', () => {
     { nodes: 4 },
   );
   expect(findProblems(state, 'CorosyncLinkMtuMismatch')).toMatchObject([
-    { severity: 'info' },
+    { severity: 'info', blocksRebootOf: [] },
   ]);
 });
 
