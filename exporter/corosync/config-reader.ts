@@ -22,6 +22,14 @@ import {
   readMemberAddresses,
 } from './nodelist.ts';
 import { isSettingKey, KNOWN_SETTING_KEYS, VOTEQUORUM_KEYS } from './setting-keys.ts';
+import {
+  DEFAULT_PORT,
+  getDefaultTransport,
+  identifyUdpTransport,
+  KNET_STATS_KEY,
+} from './transport.ts';
+
+type CmapIpcConnection = ReconnectingIpcConnection<CmapConnection, CmapEvent>;
 
 /** The raw settings from cmap, and the configuration that was parsed from them. */
 interface LoadedConfiguration extends RunningCmapSettings {
@@ -114,7 +122,7 @@ export class CorosyncConfigReader {
 
   /** Reads the configuration until it is current, or the connection fails. */
   async read(
-    cmap: ReconnectingIpcConnection<CmapConnection, CmapEvent>,
+    { cmap, stats }: Readonly<Record<'cmap' | 'stats', CmapIpcConnection>>,
     getObservedNodes: () => Omit<KnownMemberIdsAndNames, 'names'>,
   ): Promise<void> {
     while (!this.isCurrent && cmap.connected) {
@@ -128,12 +136,35 @@ export class CorosyncConfigReader {
         ),
       );
       if (loaded === undefined) return;
+      const transport =
+        loaded.confirmedTransport ?? (await this.#observeTransport(stats, loaded));
       cmap.drain();
       // After a reload in between, a part of the result may be from before it.
       if (revision !== this.#revision) continue;
       this.#loadedRevision = revision;
-      this.#store(loaded, getObservedNodes().members);
+      this.#store(
+        {
+          ...loaded,
+          confirmedTransport: transport,
+          value: { ...loaded.value, transport: transport ?? loaded.value.transport },
+        },
+        getObservedNodes().members,
+      );
     }
+  }
+
+  /** Finds the transport in use without cmap. Resolves to undefined if that fails. */
+  async #observeTransport(
+    stats: CmapIpcConnection,
+    { isCorosync2, settings }: RunningCmapSettings,
+  ): Promise<string | undefined> {
+    const usesKnet =
+      !isCorosync2 &&
+      (await stats.use(async (map) => (await map.get(KNET_STATS_KEY)) !== undefined));
+    if (usesKnet !== false) return usesKnet && 'knet';
+    const sockets = await this.#files.listUdpSockets();
+    const port = Number(settings.get('totem.interface.0.mcastport') ?? DEFAULT_PORT);
+    return sockets && identifyUdpTransport(sockets, port);
   }
 
   #invalidateKeys(): void {
@@ -239,8 +270,14 @@ async function readConfiguration(
   const startupSettings = wasReloaded ? previous?.startupSettings : settings;
   const autoTieBreakerNode =
     (startupSettings ?? settings).get('quorum.auto_tie_breaker_node') || 'lowest';
+  // A reload cannot change the transport, but it can delete it from cmap for good.
+  const confirmedTransport =
+    previous?.confirmedTransport ??
+    settings.get('totem.transport') ??
+    (wasReloaded ? undefined : getDefaultTransport(isCorosync2));
   return {
     settings,
+    confirmedTransport,
     value: { ...value, autoTieBreakerNode, isTieBreakerUnconfirmed: !startupSettings },
     isCorosync2,
     wasReloaded,
@@ -261,10 +298,9 @@ function parseOptions(
   const get = (key: string) => settings.get(key) || undefined;
   const getNumber = (key: string) => Number(get(key) ?? 0);
   return {
-    // A reload cannot change these two settings, but it can delete them from cmap.
+    // A reload cannot change the name, but it can delete it from cmap.
     clusterName: previous?.clusterName ?? get('totem.cluster_name') ?? '',
-    transport:
-      previous?.transport ?? get('totem.transport') ?? (isCorosync2 ? 'udp' : 'knet'),
+    transport: get('totem.transport') ?? getDefaultTransport(isCorosync2),
     version: getNumber('totem.config_version'),
     cryptoCipher: get('totem.crypto_cipher') ?? 'default',
     cryptoHash: get('totem.crypto_hash') ?? 'default',

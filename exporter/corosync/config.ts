@@ -32,6 +32,8 @@ export interface CorosyncConfigState {
    * has not read.
    */
   readonly areQdeviceSettingsUnknown?: boolean | undefined;
+  /** A reload from before the exporter's start may hide settings that Corosync reads only at its start. */
+  readonly areStartupSettingsUnknown?: boolean | undefined;
   /** A wrong clock hides whether corosync-qdevice has read its current certificates. */
   readonly areQdeviceCertificatesUnknown?: boolean | undefined;
   /** The links whose address in corosync.conf is not the one that the local Corosync uses. */
@@ -129,6 +131,8 @@ export interface RunningCmapSettings {
    * exporter did not read them before that reload.
    */
   readonly startupSettings?: ReadonlyMap<string, string> | undefined;
+  /** The transport in use, whatever a reload has done to cmap. Undefined if it is unknown. */
+  readonly confirmedTransport?: string | undefined;
 }
 
 /** A node with its settings from the `nodelist` of corosync.conf. */

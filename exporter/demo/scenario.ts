@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
 import { TICK_MS, TOKEN_AGE_KEY } from '../corosync/progress/announcements.ts';
+import { KNET_STATS_KEY } from '../corosync/transport.ts';
 import {
   decodeLockGroupMessage,
   encodeLockGroupMessage,
@@ -83,6 +84,7 @@ export function createDemoCorosync(): SimulatedCorosync {
     'stats.srp.consensus_timeouts': 0,
     'stats.srp.mtt_rx_token': 40,
     [TOKEN_AGE_KEY]: 0,
+    [KNET_STATS_KEY]: 0,
     'stats.srp.firewall_enabled_or_nic_failure': 0,
   });
   // knet gives each node a single loopback link to itself.

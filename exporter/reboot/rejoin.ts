@@ -47,6 +47,8 @@ export const changedFilesBlocker: ExporterRebootBlocker = {
     if (id !== localId) return SAFE;
     const notChecked = [
       isConfigFileUnknown && 'unapplied changes in corosync.conf',
+      state.areStartupSettingsUnknown &&
+        'some settings of corosync.conf that only a restart applies, such as ip_version (Corosync was reloaded before the exporter started)',
       keyFile && keyFile.hasChanged === undefined && "changes of Corosync's key file",
       state.areQdeviceCertificatesUnknown &&
         "changes of the quorum device's certificates",

@@ -407,7 +407,9 @@ test('a read is discarded if a reload interrupts it, or the connection fails', a
     use: vi.fn().mockImplementationOnce((call) => call(connection)),
     drain: () => reader.handleChange('config.reload_in_progress'),
   };
-  await whileTimePasses(reader.read(cmap as never, () => ({ members: [], seen: [] })));
+  await whileTimePasses(
+    reader.read({ cmap } as never, () => ({ members: [], seen: [] })),
+  );
   expect(cmap.use).toHaveBeenCalledTimes(2);
   expect(reader).toMatchObject({ value: undefined, isCurrent: false });
 });

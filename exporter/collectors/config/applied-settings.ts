@@ -2,6 +2,7 @@ import { VotequorumFlag } from '../../../src/index.ts';
 import type { UdpSocket } from '../../corosync/client.ts';
 import type { RunningCmapSettings } from '../../corosync/config.ts';
 import type { CmapSettings } from '../../corosync/nodelist.ts';
+import { DEFAULT_PORT, getDefaultTransport } from '../../corosync/transport.ts';
 import { normalizeAddress } from '../../corosync/udp-sockets.ts';
 
 /**
@@ -20,12 +21,10 @@ export interface ObservedFlagsAndSockets {
 /** A cmap key, and whether the value that corosync.conf gives it is in effect. */
 type KeyResult = readonly [key: string, isApplied: boolean];
 
-const DEFAULT_PORT = 5405;
-
 /**
- * Checks whether the ports and quorum options in corosync.conf are in effect, by comparing
- * them with Corosync's UDP sockets and votequorum flags. A reload copies these keys into cmap
- * without applying them. The result is keyed by cmap key, and omits keys that cannot be
+ * Checks whether the transport, ports and quorum options in corosync.conf are in effect, by
+ * comparing them with Corosync's UDP sockets and votequorum flags. A reload changes these keys
+ * in cmap without applying them. The result is keyed by cmap key, and omits keys that cannot be
  * verified. It is empty before the first reload, when cmap is still accurate.
  */
 export function compareSettingsWithObservedFlagsAndSockets(
@@ -35,6 +34,7 @@ export function compareSettingsWithObservedFlagsAndSockets(
 ): ReadonlyMap<string, boolean> {
   if (!running.wasReloaded) return new Map();
   return new Map([
+    ...checkTransport(file, running),
     ...checkPorts(file, running, evidence),
     ...checkQuorumOptions(file, running, evidence),
   ]);
@@ -49,6 +49,15 @@ export function getDefaultPort(
   if (isKnet) return DEFAULT_PORT + link;
   const usesBroadcast = file.get('totem.interface.0.broadcast') === 'yes';
   return DEFAULT_PORT + (usesBroadcast ? 2 * link : 0);
+}
+
+function* checkTransport(
+  file: CmapSettings,
+  { confirmedTransport, isCorosync2 }: RunningCmapSettings,
+): Iterable<KeyResult> {
+  if (confirmedTransport === undefined) return;
+  const wanted = file.get('totem.transport') ?? getDefaultTransport(isCorosync2);
+  yield ['totem.transport', wanted === confirmedTransport];
 }
 
 function* checkPorts(

@@ -64,6 +64,7 @@ export function createConfigDriftReader({
           text === undefined ? undefined : findChangedAddresses(text, running),
         isConfigFileUnknown: file === UNKNOWN_FILE,
         keyFile: await readKeyFileStatus(files, running.settings, keyReloadedAt),
+        areStartupSettingsUnknown: !running.startupSettings,
         areQdeviceCertificatesUnknown: changedFiles.areCertificatesUnknown,
         areQdeviceSettingsUnknown:
           config.value?.qdevice &&

@@ -1,5 +1,6 @@
 import { copyFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { useTransport } from '../../lab/corosync-conf.ts';
 import { Exporter, seesAllPeers } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { readPendingChanges } from './pending-changes.ts';
@@ -70,3 +71,31 @@ test('the file that Corosync was started with is compared, also without root', a
   await exporters[2].scrapeUntil(seesAllPeers(lab));
   await expect.poll(() => readPendingChanges(exporters[2])).toEqual(['token']);
 });
+
+test.each([
+  ['udpu', ['transport']],
+  ['udp', ['transport']],
+  ['knet', []],
+] as const)(
+  'an exporter that starts after a reload has deleted "transport: %s" knows the real one',
+  async (transport, changes) => {
+    await lab.down();
+    lab = await Lab.up({ nodes: 2, configure: useTransport(transport) });
+    const line = `  transport: ${transport}\n`;
+    await reload((text) => text.replace(line, ''));
+    exporters = await Exporter.startOnAllNodes(lab);
+    await expect.poll(() => readPendingChanges(exporters[0])).toEqual(changes);
+    expect((await exporters[0]?.scrape())?.body).toContain(`transport="${transport}"`);
+
+    // The key does not return to cmap.
+    await reload((text) => text.replace('totem {\n', `$&${line}`));
+    await restartExporter(1);
+    await expect.poll(() => readPendingChanges(exporters[0])).toEqual([]);
+    await expect
+      .poll(
+        async () =>
+          (await exporters[0]?.scrape('/api/v1/reboot-check?node=node1'))?.body,
+      )
+      .toContain('some settings of corosync.conf that only a restart applies');
+  },
+);
