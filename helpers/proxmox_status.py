@@ -3,8 +3,8 @@
 Usage: proxmox-status [OUTPUT_DIRECTORY] [PVE_DIRECTORY] [REPLICATION_STATE_FILE]
 
 Configuration files are reduced to an allow-list. The output has no notes, passwords, keys, guest names or file names, and
-of a guest's configuration only what can restrict it to a node. The helper starts no other process. helpers/README.md
-specifies the output.
+of a guest's configuration only what can restrict it to a node, or identify it as the quorum server. The helper starts no
+other process. helpers/README.md specifies the output.
 """
 import errno
 import json
@@ -185,6 +185,8 @@ UNIVERSAL_PATH = re.compile(
 DISK_OPTION = re.compile(r'rootfs|(?:ide|sata|scsi|virtio|mp)\d+')
 # The storage in a redacted volume or path.
 STORAGE_OF_VALUE = re.compile(r'/mnt/pve/([\w.-]+)|([\w.-]+):')
+# The address of a network device, as in "net0: virtio=BC:24:11:00:00:01" or "net0: name=eth0,hwaddr=BC:24:11:00:00:01".
+MAC_ADDRESS = re.compile(r'^net\d+:.*?=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|\s*$)', re.M)
 
 
 class FilteredGuestConfig(NamedTuple):
@@ -196,6 +198,8 @@ class FilteredGuestConfig(NamedTuple):
     disk_storages: List[str]
     # Whether the guest has the address or the name of the quorum device's server.
     runs_qnetd: bool
+    # Its MAC addresses, by which the exporter recognizes that server. Empty without a quorum device.
+    mac_addresses: List[str]
 
 
 def filter_guest_config(text: str, qnetd_host: str) -> FilteredGuestConfig:
@@ -212,7 +216,9 @@ def filter_guest_config(text: str, qnetd_host: str) -> FilteredGuestConfig:
         if DISK_OPTION.fullmatch(option) and 'media=cdrom' not in values.split(','):
             matches = map(STORAGE_OF_VALUE.match, public_values)
             storages.update(match.group(1) or match.group(2) for match in matches if match)
-    return FilteredGuestConfig('\n'.join(lines), sorted(storages), bool(qnetd_host and re.search(address, text, re.M)))
+    runs_qnetd = bool(qnetd_host and re.search(address, text, re.M))
+    mac_addresses = MAC_ADDRESS.findall(text.lower()) if qnetd_host else []
+    return FilteredGuestConfig('\n'.join(lines), sorted(storages), runs_qnetd, mac_addresses)
 
 
 def redact_guest_value(option: str, value: str) -> Optional[str]:
@@ -343,13 +349,16 @@ def collect_sections(pve: ClusterFilesystem, reports: PvestatdReports, replicati
             raise
     ha_services: Json = dict.fromkeys(map(':'.join, re.findall(r'^(vm|ct): *(\d+)', ha_resources, re.M)), {})
     ha_services.update(parse_object(manager_status).get('service_status', {}))
-    yield from collect_guest_sections(pve, vmlist, ha_services, list(vmids_by_service_id))
+    yield from collect_guest_sections(pve, vmlist, ha_services, list(vmids_by_service_id), reports.states_by_vmid)
 
 
-def collect_guest_sections(pve: ClusterFilesystem, vmlist: Json, ha_services: Json, all_ids: List[str]) -> Iterator[Section]:
+def collect_guest_sections(
+    pve: ClusterFilesystem, vmlist: Json, ha_services: Json, all_ids: List[str], states_by_vmid: Dict[str, str]
+) -> Iterator[Section]:
     """Yields each HA guest's filtered configuration, the quorum server's guest, and the guests of each storage."""
     qnetd_host = pve.read_cached('corosync.conf', parse_qnetd_host)
     qnetd_guest = ''
+    mac_lines = []
     guests_by_storage: Dict[str, List[str]] = {}
     for service_id in sorted({*ha_services, *all_ids}):
         kind, vmid = service_id.split(':')
@@ -362,11 +371,15 @@ def collect_guest_sections(pve: ClusterFilesystem, vmlist: Json, ha_services: Js
         config = pve.read_cached(name, lambda text: filter_guest_config(text, qnetd_host), version, service_id)
         if config.runs_qnetd:
             qnetd_guest = f"{service_id} {entry['node']}"
+        # A guest that was restored from a backup has the addresses of the original.
+        if config.mac_addresses and states_by_vmid.get(vmid) not in ('stopped', 'template'):
+            mac_lines.append(' '.join([service_id, entry['node'], *config.mac_addresses]))
         for storage in config.disk_storages:
             guests_by_storage.setdefault(storage, []).append(service_id)
         if service_id in ha_services:
             yield f'{vmid}.conf', config.dependencies
     yield 'device', qnetd_guest
+    yield 'macs', '\n'.join(mac_lines)
     yield 'disks', '\n'.join(' '.join([storage, *guests]) for storage, guests in sorted(guests_by_storage.items()))
 
 

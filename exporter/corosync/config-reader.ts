@@ -310,6 +310,7 @@ function parseOptions(
         1000
       : undefined,
     qnetdHost: get('quorum.device.net.host'),
+    qnetdPort: getNumber('quorum.device.net.port') || undefined,
     expectedVotes: getNumber('quorum.expected_votes'),
     tokenTimeoutSeconds: getNumber('runtime.config.totem.token') / 1000 || undefined,
     consensusTimeoutSeconds:

@@ -38,6 +38,15 @@ export interface CorosyncConfigState {
   readonly areQdeviceCertificatesUnknown?: boolean | undefined;
   /** The links whose address in corosync.conf is not the one that the local Corosync uses. */
   readonly changedAddresses?: readonly ChangedAddress[] | undefined;
+  /** Where the quorum device's server runs. Undefined without one, or if that is unknown. */
+  readonly qnetdLocation?: QnetdLocation | undefined;
+}
+
+/** The machine of the quorum server: the local node, or a neighbor on one of its networks. */
+export interface QnetdLocation {
+  readonly isLocal: boolean;
+  /** The MAC address of the neighbor, in lower case. */
+  readonly macAddress?: string;
 }
 
 /** An address of a node that differs between the running Corosync and corosync.conf. */
@@ -98,6 +107,8 @@ export interface RunningCorosyncConfig {
   readonly qdeviceSyncTimeoutSeconds?: number | undefined;
   /** The name or address of the quorum device's server, corosync-qnetd. */
   readonly qnetdHost?: string | undefined;
+  /** The TCP port of that server, if it is not the default. */
+  readonly qnetdPort?: number | undefined;
   /**
    * The value of `auto_tie_breaker_node`: `lowest`, `highest`, or a list of node IDs, of
    * which the first one that is a member counts.

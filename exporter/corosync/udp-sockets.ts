@@ -18,19 +18,21 @@ export async function listUdpSockets(): Promise<readonly UdpSocket[] | undefined
 /** Parses the local addresses in /proc/net/udp or /proc/net/udp6. */
 export function parseUdpTable(table: string): readonly UdpSocket[] {
   const rows = table.matchAll(/^ *\d+: ([0-9A-F]{8}|[0-9A-F]{32}):([0-9A-F]{4}) /gm);
-  return Array.from(rows, ([, hex = '', port = '']) => {
-    // The kernel prints each 32 bits of the address as a number.
-    const bytes = Buffer.from(hex, 'hex');
-    if (endianness() === 'LE') bytes.swap32();
-    const address =
-      bytes.length === 4
-        ? bytes.join('.')
-        : bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:');
-    return {
-      address: normalizeAddress(address) ?? address,
-      port: Number.parseInt(port, 16),
-    };
-  });
+  return Array.from(rows, ([, hex = '', port = '']) => ({
+    address: parseProcAddress(hex),
+    port: Number.parseInt(port, 16),
+  }));
+}
+
+/** Parses an IP address in a socket table of /proc/net, which prints each 32 bits as a number. */
+export function parseProcAddress(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex');
+  if (endianness() === 'LE') bytes.swap32();
+  const address =
+    bytes.length === 4
+      ? bytes.join('.')
+      : bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:');
+  return normalizeAddress(address) ?? address;
 }
 
 /** Returns the shortest form of an IP address, without a zone. Undefined for a host name. */

@@ -16,7 +16,7 @@ const {
 /** The part of a snapshot from which the votes without a node are counted. */
 export type VoteCountState = Pick<
   CorosyncState,
-  'configuration' | 'members' | 'votes' | 'totalVotesAtPeer'
+  'configuration' | 'members' | 'votes' | 'totalVotesAtPeer' | 'qnetdLocation'
 >;
 
 /** Whether votequorum reports a bit of `VotequorumFlag` as set. */
@@ -136,9 +136,10 @@ export const lacksQdeviceVote = ({
  * node. It should run outside the cluster.
  */
 export function isQnetdHostedOnNode(
-  { configuration }: VoteCountState,
+  { configuration, qnetdLocation, votes }: VoteCountState,
   nodeId: number,
 ): boolean {
+  if (qnetdLocation?.isLocal && nodeId === votes?.nodeid) return true;
   const host = configuration?.qnetdHost;
   if (host === undefined) return false;
   const node = configuration?.nodes.find(({ id }) => id === nodeId);

@@ -166,6 +166,33 @@ test('finds the guest that runs the quorum device server, by address or name', a
   await expectState(proxmox).toMatchObject({ qdeviceServer: undefined });
 });
 
+test('lists the MAC addresses of the guests that may be running, but only with a quorum device', async () => {
+  const now = seconds();
+  const proxmox = startProxmoxHelper({
+    ...status({}),
+    '.vmlist': buildVmlist('node1', 'node2', 'node3'),
+    '.rrd': `pve-node-9.0/node3:5000::${now}:0.1\npve-vm-9.0/102:50:guest:stopped:0:${now}:2\n`,
+    'corosync.conf':
+      'quorum {\n  device {\n    net {\n      host: 192.0.2.5\n    }\n  }\n}\n',
+    'nodes/node1/qemu-server/100.conf':
+      'net0: virtio=BC:24:11:00:00:01,bridge=vmbr0\nnet1: e1000=BC:24:11:00:00:02\n[old]\nnet0: virtio=BC:24:11:00:00:09\n',
+    'nodes/node2/qemu-server/101.conf':
+      'net0: name=eth0,ip6=fd:11:22:33:44:55:66:77/64,hwaddr=BC:24:11:00:00:03,type=veth\n',
+    'nodes/node3/qemu-server/102.conf': 'net0: virtio=BC:24:11:00:00:01,bridge=vmbr0\n',
+  });
+  const first = { guest: 'vm:100', node: 'node1' };
+  await expectState(proxmox).toHaveProperty(
+    'guestsByMacAddress',
+    new Map([
+      ['bc:24:11:00:00:01', first],
+      ['bc:24:11:00:00:02', first],
+      ['bc:24:11:00:00:03', { guest: 'vm:101', node: 'node2' }],
+    ]),
+  );
+  writePveFiles({ 'corosync.conf': 'totem {\n}\n' });
+  await expectState(proxmox).toHaveProperty('guestsByMacAddress', new Map());
+});
+
 test('lists the storages of the disks of all guests, but not of their CD-ROM images or snippets', async () => {
   const proxmox = startProxmoxHelper({
     ...status({ 'vm:100': started('node3') }),

@@ -11,6 +11,7 @@ import { findChangedAddresses, findUnappliedConfigKeys } from './config-drift.ts
 import { listSettingKeys } from './config-file.ts';
 import { readKeyFileStatus } from './key-file.ts';
 import { QDEVICE_RUN_DIRECTORY, QdeviceSettingsTracker } from './qdevice-settings.ts';
+import { locateQnetd } from './qnetd-location.ts';
 
 const DRIFT_CHECK_INTERVAL_MS = 60_000;
 
@@ -48,6 +49,7 @@ export function createConfigDriftReader({
       const keyReloadedAt =
         config.value?.reloadFailed === false ? config.reloadedAt : undefined;
       const changedFiles = await files.findChangedFiles();
+      const { qnetdHost, qnetdPort } = config.value ?? {};
       return {
         pendingChanges: [
           ...findUnappliedConfigKeys(text, running, {
@@ -70,6 +72,10 @@ export function createConfigDriftReader({
           config.value?.qdevice &&
           !running.startupSettings &&
           !(qdeviceStartedAt > createdAt),
+        qnetdLocation:
+          qnetdHost && files.network
+            ? locateQnetd(files.network, qnetdHost, qnetdPort)
+            : undefined,
       };
     },
   );

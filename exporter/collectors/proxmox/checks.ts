@@ -77,9 +77,9 @@ export const ProxmoxQdeviceInCluster = defineCheck({
   impact: 'If {node} fails, the cluster loses its quorum.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
-  needs: ['status', 'context'],
+  needs: ['context'],
   needsToResolve: ['quorumMargins'],
-  find: ({ status, context }, check) => checkQdeviceServer(status, context, check),
+  find: ({ context }, check) => checkQdeviceServer(context, check),
 });
 
 /** Fails when Proxmox VE runs, but its helper publishes nothing. */

@@ -1,7 +1,7 @@
 import { VotequorumFlag } from '../../../src/index.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import { keepsQuorumWithoutNode } from '../../corosync/votequorum.ts';
-import type { ProxmoxState } from './state.ts';
+import type { GuestOnNode, ProxmoxState } from './state.ts';
 
 /**
  * The inputs of the failover prediction that come from Corosync and the other exporters. For
@@ -19,6 +19,8 @@ export interface QuorumAndPeerReportsByNode {
    * exporter on that node. The value is undefined if that exporter has not reported.
    */
   readonly reportedNotReady: ReadonlyMap<string, readonly string[] | undefined>;
+  /** The guest that runs the quorum server (corosync-qnetd), if one is known to. */
+  readonly qdeviceServer?: GuestOnNode | undefined;
 }
 
 /**
@@ -30,10 +32,14 @@ export function collectQuorumAndPeerReports(
   state: ProxmoxState,
 ): QuorumAndPeerReportsByNode {
   const { localId, peerReports } = cluster;
+  const qdeviceServer =
+    state.guestsByMacAddress?.get(cluster.qnetdLocation?.macAddress ?? '') ??
+    state.qdeviceServer;
   return {
+    qdeviceServer,
     keepsQuorumWithout: new Map(
       state.nodes.map(({ id, name }) => {
-        const hostsQdevice = state.qdeviceServer?.node === name;
+        const hostsQdevice = qdeviceServer?.node === name;
         const votes = hostsQdevice ? removeQdeviceVotes(cluster) : cluster;
         return [name, keepsQuorumWithoutNode(votes, id)];
       }),

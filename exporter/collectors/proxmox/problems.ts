@@ -109,8 +109,7 @@ export function* findLostStorages(
  * own.
  */
 export function* checkQdeviceServer(
-  { qdeviceServer }: ProxmoxState,
-  { keepsQuorumWithout }: QuorumAndPeerReportsByNode,
+  { qdeviceServer, keepsQuorumWithout }: QuorumAndPeerReportsByNode,
   check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   if (qdeviceServer === undefined) return;

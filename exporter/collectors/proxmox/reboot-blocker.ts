@@ -40,6 +40,9 @@ function announceGuests(
       : [];
   const notChecked = [
     ...(isUnknown ? ['the number of guests outside HA'] : []),
+    ...(isQdeviceServerUnlocated(state)
+      ? ['whether the quorum server is a guest of this cluster']
+      : []),
     ...(services.length > 0
       ? [
           'the memory, bridges, CPU type and ISO images that the guests need on other nodes',
@@ -47,6 +50,15 @@ function announceGuests(
       : []),
   ];
   return { kind: 'safe', services, assumptions, unmanagedGuests, notChecked };
+}
+
+function isQdeviceServerUnlocated({
+  configuration,
+  qnetdLocation,
+  proxmox: { status },
+}: CorosyncStateWithProxmox): boolean {
+  if (!configuration?.qdevice || !status || status.qdeviceServer) return false;
+  return qnetdLocation === undefined || status.guestsByMacAddress === undefined;
 }
 
 /**

@@ -20,6 +20,12 @@ export interface CorosyncStateWithProxmox extends CorosyncState {
   readonly pveReadError?: string | undefined;
 }
 
+/** The ID of a guest, such as `vm:100`, and the name of its node. */
+export interface GuestOnNode {
+  readonly guest: string;
+  readonly node: string;
+}
+
 /** A snapshot of Proxmox VE's HA manager, its nodes and its guests. */
 export interface ProxmoxState {
   /** When the HA manager wrote its status, in milliseconds since the Unix epoch. */
@@ -52,10 +58,10 @@ export interface ProxmoxState {
   /** The storages that a node cannot reach, although it runs guests with disks on them. */
   readonly lostStorages?: readonly StorageLostByNode[];
   readonly rules: readonly AffinityRule[];
-  /** The guest that runs the quorum server (corosync-qnetd), if any, and its node. */
-  readonly qdeviceServer?:
-    | { readonly guest: string; readonly node: string }
-    | undefined;
+  /** The guest whose configuration has the address or the name of the quorum server. */
+  readonly qdeviceServer?: GuestOnNode | undefined;
+  /** The guests by their MAC addresses. Only a cluster with a quorum device lists them. */
+  readonly guestsByMacAddress?: ReadonlyMap<string, GuestOnNode> | undefined;
   /** The name of the local node in Proxmox VE. */
   readonly hostname?: string | undefined;
   /**

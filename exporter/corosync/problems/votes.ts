@@ -99,7 +99,7 @@ function explainLowQuorum(
 export function* findNodesNeededForQuorum(
   state: FinderInputs<
     'configuration' | 'members' | 'votes' | 'manager',
-    'quorum' | 'totalVotesAtPeer' | 'groups'
+    'quorum' | 'totalVotesAtPeer' | 'qnetdLocation' | 'groups'
   >,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
@@ -129,7 +129,7 @@ export function* findNodesNeededForQuorum(
 export function* findNodesWithUnknownMargin(
   state: FinderInputs<
     'configuration' | 'members',
-    'votes' | 'quorum' | 'totalVotesAtPeer'
+    'votes' | 'quorum' | 'totalVotesAtPeer' | 'qnetdLocation'
   >,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {

@@ -1,5 +1,5 @@
 import { findPlacementRestrictions } from '../placement.ts';
-import type { HaGuest, ProxmoxState } from '../state.ts';
+import type { GuestOnNode, HaGuest, ProxmoxState } from '../state.ts';
 import { type NodeDependentGuestOption, parseGuestConfig } from './guest-config.ts';
 import {
   type PveFileContentsByName,
@@ -22,7 +22,8 @@ export type GuestSettingsFromConfig = Pick<
 >;
 
 /** The configuration that affects HA: resources, rules, storages and guest configurations. */
-export interface HaConfig extends Pick<ProxmoxState, 'qdeviceServer'> {
+export interface HaConfig
+  extends Pick<ProxmoxState, 'qdeviceServer' | 'guestsByMacAddress'> {
   readonly rules: readonly ConfiguredAffinityRule[];
   /** The requested state of each HA resource, by its ID, such as `vm:100`. */
   readonly requestedStates: ReadonlyMap<string, string>;
@@ -75,6 +76,9 @@ export function parseHaConfig(files: PveFileContentsByName): HaConfig {
     storages: environment.storages,
     rules: parseAffinityRules(files, sections),
     qdeviceServer: guest ? { guest, node } : undefined,
+    guestsByMacAddress: files.has('macs')
+      ? parseMacAddresses(files.get('macs'))
+      : undefined,
     getGuestSettings(id, node) {
       const key = `${id} ${node}`;
       const settings = cache.get(key) ?? parseGuestSettings(id, node);
@@ -83,6 +87,15 @@ export function parseHaConfig(files: PveFileContentsByName): HaConfig {
     },
   };
 }
+
+const parseMacAddresses = (
+  table: string | undefined,
+): ReadonlyMap<string, GuestOnNode> =>
+  new Map(
+    parseSpaceSeparatedTable(table).flatMap(([guest = '', node = '', ...addresses]) =>
+      addresses.map((address) => [address, { guest, node }] as const),
+    ),
+  );
 
 /**
  * Returns the state that ha/resources.cfg requests for an HA resource. The default is

@@ -92,6 +92,7 @@ export function parseHaManagerAndLrmStatus(
     rules: convertAvoidNodeRulesToPositive(config.rules, Object.keys(nodelist)),
     storageIds: [...config.storages.keys()],
     qdeviceServer: config.qdeviceServer,
+    guestsByMacAddress: config.guestsByMacAddress,
     hostname: nodename,
   };
 }
