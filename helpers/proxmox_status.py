@@ -151,7 +151,7 @@ class ClusterFilesystem:
         return json.dumps({**status, 'results': {}, 'timestamp': changed_at}, sort_keys=True)
 
 
-ALLOWED_PROPERTIES = '(?:state|group|max_relocate|nodes|restricted|resources|affinity|strict|disable|shared|target)'
+ALLOWED_PROPERTIES = '(?:state|group|max_relocate|nodes|restricted|resources|affinity|strict|disable|shared|target|schedule)'
 ALLOWED_CONFIG_LINE = re.compile(rf'^([^\s#=]\S*(?: +\S+)? *$|[ \t]+{ALLOWED_PROPERTIES}(?!\S).*|\tmap [^,\n]+)', re.M)
 # The files that are published through filter_section_config(), apart from ha/resources.cfg.
 SECTION_CONFIGS = 'ha/groups ha/rules storage replication mapping/pci mapping/usb mapping/directory'.split()
@@ -298,14 +298,17 @@ class PvestatdReports:
 
 
 def format_replication_jobs(jobs: Json) -> str:
-    """Returns a line per replication job of this node: guest, target, age in days and last result."""
+    """Returns a line per replication job of this node: guest, target, age in days, last result and age in minutes."""
     lines = []
     for vmid, targets in jobs.items():
         for target, job in targets.items():
             last_sync = int(job.get('last_sync') or 0)
-            age_days = int((time() - last_sync) / 86400) if last_sync else 'never'
+            age_seconds = max(0, int(time()) - last_sync)
+            age_days = age_seconds // 86400 if last_sync else 'never'
+            # The exporter parses the configuration again whenever this text changes.
+            age_minutes = age_seconds // 300 * 5 if last_sync else 'never'
             result = 'failed' if int(job.get('fail_count') or 0) else 'good'
-            lines.append(f"{vmid} {target.replace('local/', '')} {age_days} {result}")
+            lines.append(f"{vmid} {target.replace('local/', '')} {age_days} {result} {age_minutes}")
     return '\n'.join(sorted(lines))
 
 

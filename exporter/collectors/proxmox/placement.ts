@@ -8,6 +8,7 @@ import {
 import type { NodeDependentGuestOption } from './parse/guest-config.ts';
 import type { NodesByResourceMapping, ResourceMappingKind } from './parse/mappings.ts';
 import type { GuestReplicationStatusLookup } from './parse/replication.ts';
+import { DAY_MINUTES } from './parse/schedule.ts';
 import type { ProxmoxStorage } from './parse/storage.ts';
 import type { PlacementRestriction } from './state.ts';
 
@@ -178,13 +179,23 @@ function checkReplicas(
       allowedNodes: targets,
       usesReplication: true,
     },
-    ...staleReplicas.map(({ node: target, ageDays }) => ({
-      cause: `the replica on ${target} is ${ageDays} ${pluralize('day', ageDays)} old`,
+    ...staleReplicas.map(({ node: target, ageMinutes, isDisabled }) => ({
+      cause: `the replica on ${target} is ${formatAge(ageMinutes)} old`,
+      mayPass: !isDisabled,
       command,
       allowedNodes: [],
       excludedNodes: [target],
     })),
   ];
+}
+
+/** Formats an age coarsely, because each new cause starts a new time series. */
+function formatAge(minutes: number): string {
+  const count = (number: number, unit: string): string =>
+    `${number} ${pluralize(unit, number)}`;
+  if (minutes >= DAY_MINUTES) return count(Math.floor(minutes / DAY_MINUTES), 'day');
+  if (minutes >= 60) return count(Math.floor(minutes / 60), 'hour');
+  return count(15 * Math.floor(minutes / 15), 'minute');
 }
 
 /** The locks that the HA manager removes when it recovers a guest. */

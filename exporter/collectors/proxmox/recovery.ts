@@ -246,7 +246,8 @@ function findStartFailure(
     (exhaustsRelocations ? failures[0] : undefined);
   if (failure === undefined) return undefined;
   // An LRM can still be starting, and a replication can still be running.
-  const isPermanent = failure.allowedNodes !== undefined && !failure.usesReplication;
+  const isPermanent =
+    failure.allowedNodes !== undefined && !failure.usesReplication && !failure.mayPass;
   return {
     cause: failure.cause,
     command: failure.command,

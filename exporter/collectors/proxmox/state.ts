@@ -198,6 +198,8 @@ export interface PlacementRestriction extends CauseAndSuggestedCommand {
    * nodes with a replica. Only the guest's own node knows whether those replicas are current.
    */
   readonly usesReplication?: boolean;
+  /** The restriction can end without the operator, as when a replica catches up. */
+  readonly mayPass?: boolean;
   /**
    * True if the HA manager can relocate the guest to yet another node after this restriction
    * has made its start fail.

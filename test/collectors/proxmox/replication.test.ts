@@ -9,7 +9,7 @@ import {
   startProxmoxHelper,
 } from '../../helpers/proxmox-status.ts';
 import { pythonTest as test } from '../../support/python.ts';
-import { file, seconds, started, status } from './pve.ts';
+import { assess, file, seconds, started, status } from './pve.ts';
 
 test('a replica allows failover if it exists and is kept up to date', async () => {
   const day = 86_400;
@@ -75,8 +75,78 @@ test('a replica allows failover if it exists and is kept up to date', async () =
     'the replica on node3 is 21 days old',
     'replication has never succeeded',
     'scsi1 is on thin, a local storage',
-    undefined,
+    'the replica on node2 is 9 days old',
     'the replica on node3 is 9 days old',
   ]);
   expect(readFileSync(file, 'utf8')).not.toContain('secret');
+});
+
+test('the helper publishes the schedule, and the age in minutes', async () => {
+  const job = { last_sync: seconds() - 7 * 3600, fail_count: 0 };
+  const jobs = { 'local/node2': job, 'local/node3': job };
+  writeFileSync(replicationStateFile, JSON.stringify({ 100: jobs }));
+  const files = status({ 'vm:100': started('node1') });
+  const proxmox = startProxmoxHelper({
+    ...files,
+    ...configsWithSecrets,
+    '.members': `{"nodename":"node1",${files['.members']?.slice(1)}`,
+    'replication.cfg':
+      'local: 100-0\n\ttarget node2\n\tschedule 22:30\n\nlocal: 100-1\n\ttarget node3\n\tschedule */2:00\n',
+    'nodes/node1/qemu-server/100.conf': 'scsi0: tank:vm-100-disk-0',
+  });
+  await expectState(proxmox).toBeTypeOf('object');
+  const outcome = simulateRecoveryAfterNodeFailure(
+    'node1',
+    proxmox.read([1, 2, 3]) as ProxmoxState,
+  );
+  rmSync(replicationStateFile);
+  expect(outcome.get('vm:100')?.cause).toBe('the replica on node3 is 7 hours old');
+});
+
+/** Finds the problems of a guest on node1 whose job for node3 has these properties and this result. */
+const findProblems = (properties: string, result: string) =>
+  assess({
+    ...status({ 'vm:100': started('node1') }),
+    'ha/resources.cfg': 'vm: 100\n',
+    'storage.cfg': 'zfspool: tank\n',
+    'replication.cfg': `local: 100-0\n\ttarget node2\nlocal: 100-1\n\ttarget node3\n\t${properties}\n`,
+    replicas: `node1\n100 node2 0 good 5\n100 node3 ${result}`,
+    '100.conf': 'scsi0: tank:vm-100-disk-0',
+  }).problems;
+
+test('a replica is too old after three intervals of its job, whatever its last result', () => {
+  const cases = [
+    ['', '0 failed 40', undefined],
+    ['', '0 good 45', '45 minutes'],
+    ['', '0 failed 360', '6 hours'],
+    ['', '40 good 57600', '40 days'],
+    ['schedule */1', '0 good 40', undefined],
+    ['schedule mon..fri 8..17:0/15', '2 good 3760', undefined],
+    ['schedule mon..fri 8..17:0/15', '2 good 3765', '2 days'],
+    ['schedule sun 01:00', '6 good 9000', undefined],
+    ['schedule sun 01:00', '7 failed 10100', '7 days'],
+    ['schedule monthly', '92 good 132480', undefined],
+    ['schedule monthly', '93 good 133920', '93 days'],
+    // The helper of release 2.0.0 publishes neither the schedule nor the minutes.
+    ['', '6 good', undefined],
+    ['', '1 failed', '1 day'],
+  ] as const;
+  for (const [properties, result, age] of cases)
+    expect(
+      findProblems(properties, result).map(({ cause }) => cause),
+      `${properties}: ${result}`,
+    ).toEqual(age ? [`the replica on node3 is ${age} old`] : []);
+});
+
+test("an old replica refuses the reboot of the guest's node, for good only if the job is disabled", () => {
+  const refusal = {
+    check: { id: 'ProxmoxFailoverNotReady' },
+    blocksRebootOf: ['node1'],
+  };
+  expect(findProblems('', '0 failed 360')).toMatchObject([
+    { ...refusal, rebootRefusal: undefined },
+  ]);
+  expect(findProblems('disable', '0 good 360')).toMatchObject([
+    { ...refusal, rebootRefusal: { permanent: true } },
+  ]);
 });

@@ -3,7 +3,16 @@ import {
   type PveFileContentsByName,
   parseSpaceSeparatedTable,
 } from './helper-output.ts';
+import { DAY_MINUTES, measureIntervals } from './schedule.ts';
 import { isFlagSet, parseSections } from './section-config.ts';
+
+const DEFAULT_SCHEDULE = '*/15';
+/** A replica is stale once it is this many intervals of its job old. */
+const MAX_INTERVALS = 3;
+/** Proxmox VE runs one job at a time, and retries a failed one after up to 30 minutes. */
+const MIN_STALE_MINUTES = 45;
+/** The interval that is assumed for a schedule with a date, such as `monthly`. */
+const MONTH_MINUTES = 31 * DAY_MINUTES;
 
 /** The state of the jobs that replicate one guest's disks to other nodes. */
 export interface GuestReplicationStatus {
@@ -12,7 +21,7 @@ export interface GuestReplicationStatus {
    * available here, so these are all configured targets.
    */
   readonly targets: readonly string[];
-  /** The replicas that are no longer updated, and are at least a day old. */
+  /** The replicas that are older than the schedules of their jobs allow. */
   readonly staleReplicas: readonly Replica[];
   /** Jobs are configured, but none has ever succeeded. */
   readonly hasNeverSucceeded: boolean;
@@ -20,11 +29,11 @@ export interface GuestReplicationStatus {
 
 interface Replica {
   readonly node: string;
-  /**
-   * The age of the replica in days. It is 0 while the replication job works, and NaN if the
-   * job has never succeeded.
-   */
-  readonly ageDays: number;
+  /** The time since the last sync. NaN if the job has never succeeded. */
+  readonly ageMinutes: number;
+  readonly isStale: boolean;
+  /** The job is disabled, so the replica will not catch up. */
+  readonly isDisabled: boolean;
 }
 
 /** Returns the replication state of the guest with this VMID, which is on `node`. */
@@ -47,25 +56,52 @@ export function parseReplicationJobs(
   );
   const [[localNode] = [], ...rows] = parseSpaceSeparatedTable(files.get('replicas'));
   const results = new Map(
-    rows.map(([vmid, target, age, result]) => [
+    rows.map(([vmid, target, days, result, minutes]) => [
       `${vmid} ${target}`,
-      { ageDays: Number(age), isWorking: result === 'good' },
+      {
+        ageMinutes: Number(minutes ?? Number(days) * DAY_MINUTES),
+        isWorking: result === 'good',
+        // A helper that omits the minutes omits the schedules too.
+        hasSchedule: minutes !== undefined,
+      },
     ]),
   );
+  const limits = new Map<string, number>();
   return (vmid, node) => {
     const configured = (jobsByVmid.get(vmid) ?? []).map(
-      ({ target = '', disable }): Replica => {
-        const { ageDays = Number.NaN, isWorking = false } =
-          results.get(`${vmid} ${target}`) ?? {};
-        const isCurrent = node !== localNode || (isWorking && !isFlagSet(disable));
-        return { node: target, ageDays: isCurrent ? 0 : ageDays };
+      ({ target = '', disable, schedule = DEFAULT_SCHEDULE }): Replica => {
+        const isDisabled = isFlagSet(disable);
+        if (node !== localNode)
+          return { node: target, ageMinutes: 0, isStale: false, isDisabled };
+        const {
+          ageMinutes = Number.NaN,
+          isWorking,
+          hasSchedule,
+        } = results.get(`${vmid} ${target}`) ?? {};
+        const isOverdue =
+          hasSchedule === true &&
+          ageMinutes >= limits.getOrInsertComputed(schedule, getStaleMinutes);
+        const isAbandoned = (isDisabled || !isWorking) && ageMinutes >= DAY_MINUTES;
+        return {
+          node: target,
+          ageMinutes,
+          isStale: isOverdue || isAbandoned,
+          isDisabled,
+        };
       },
     );
-    const existing = configured.filter(({ ageDays }) => ageDays >= 0);
+    const existing = configured.filter(({ ageMinutes }) => ageMinutes >= 0);
     return {
       targets: existing.map((replica) => replica.node),
-      staleReplicas: existing.filter(({ ageDays }) => ageDays > 0),
+      staleReplicas: existing.filter(({ isStale }) => isStale),
       hasNeverSucceeded: configured.length > 0 && existing.length === 0,
     };
   };
 }
+
+/** Returns the age from which the replica of a job with this schedule is stale. */
+const getStaleMinutes = (schedule: string): number =>
+  Math.max(
+    MIN_STALE_MINUTES,
+    measureIntervals(schedule, MAX_INTERVALS) ?? MAX_INTERVALS * MONTH_MINUTES,
+  );
