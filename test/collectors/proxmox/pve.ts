@@ -106,11 +106,12 @@ export function readState(
  * two nodes are needed for quorum.
  */
 export function buildContext(
-  { nodes }: ProxmoxState,
+  { nodes, qdeviceServer }: ProxmoxState,
   keepsQuorum?: boolean,
 ): QuorumAndPeerReportsByNode {
   const onlineCount = nodes.filter(({ online }) => online).length;
   return {
+    qdeviceServer,
     keepsQuorumWithout: new Map(
       nodes.map(({ name, online }) => [
         name,

@@ -226,6 +226,13 @@ test('a single slow pair waits for further reports, unless it is the whole clust
   expect(delays).toEqual([0, 20]);
 });
 
+test('a node with a smaller MTU is refused a reboot, but the others are not', () => {
+  const state = buildMeasuredCluster(atNode(2, { mtuBytes: 1093 }));
+  expect(findProblems(state, 'CorosyncLinkMtuMismatch')).toMatchObject([
+    { blocksRebootOf: ['node2'] },
+  ]);
+});
+
 test('a smaller MTU between two sites never fires', () => {
   const state = buildMeasuredCluster(
     (from, to, link) => link === 0 && from <= 2 !== to <= 2 && { mtuBytes: 1200 },
