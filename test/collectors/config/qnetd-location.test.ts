@@ -24,8 +24,8 @@ const createFiles = (
       : `IP address       HW type     Flags       HW address            Mask     Device\n${neighbor}        0x1         ${flags}         ${MAC}     *        vmbr0\n`,
 });
 
-test('a neighbor is found by its address or its name, on any port', () => {
-  fc.assert(
+test('a neighbor is found by its address or its name, on any port', async () => {
+  await fc.assert(
     fc.property(
       fc.ipV4().filter((each) => each !== '192.0.2.1' && !each.startsWith('127.')),
       fc.integer({ min: 1, max: 65_535 }),

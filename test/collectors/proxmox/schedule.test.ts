@@ -29,10 +29,10 @@ test.each(['', 'monthly', '*-*-01 02:00', 'sat *-1..7 15:00', '*/0', '24:00', 'f
   (schedule) => expect(measureIntervals(schedule, 3)).toBeUndefined(),
 );
 
-test('the result is what a clock finds that ticks through several weeks', () => {
+test('the result is what a clock finds that ticks through several weeks', async () => {
   const someOf = (count: number) =>
     fc.uniqueArray(fc.nat(count - 1), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(someOf(7), someOf(24), someOf(60), (days, hours, minutes) => {
       const runs = Array.from({ length: 28 * DAY }, (_, time) => time).filter(
         (time) =>
@@ -48,9 +48,9 @@ test('the result is what a clock finds that ticks through several weeks', () => 
   );
 });
 
-test('any text gives a positive number, or none', () => {
+test('any text gives a positive number, or none', async () => {
   const unit = fc.constantFrom(...'*/:,. -0159'.split(''), '..', 'mon', 'sun');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => (measureIntervals(text, 3) ?? 1) > 0),
     { seed: 1, numRuns: 500 },
   );
