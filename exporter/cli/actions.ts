@@ -80,11 +80,14 @@ async function obtainRebootAnswer(
   const { askCephIfLocalDaemonsCanStop } = await import('../reboot/ceph/query.ts');
   const { testCorosyncFiles } = await import('../reboot/corosync-test.ts');
   const { askUntilDecided } = await import('./may-reboot/progress.ts');
+  const { findChecks } = await import('./may-reboot/checks/plan.ts');
+  const { askWithChecks } = await import('./may-reboot/checks/ask.ts');
   // Each request needs current findings.
   return askUntilDecided(async () => {
     const [ceph, corosyncTest] = demo
       ? []
       : await Promise.all([askCephIfLocalDaemonsCanStop(), testCorosyncFiles()]);
+    const plan = demo ? undefined : await findChecks(node);
     const request = {
       node,
       dryRun,
@@ -92,6 +95,8 @@ async function obtainRebootAnswer(
       corosyncTest,
       acceptsUnknown: acceptsUnknown || undefined,
     };
-    return requestReboot(directory, request, isMetricsOnly);
+    return askWithChecks(request, plan, (each) =>
+      requestReboot(directory, each, isMetricsOnly),
+    );
   });
 }

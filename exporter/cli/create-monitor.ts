@@ -8,6 +8,7 @@ import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.
 import { nativeCorosyncClient } from '../monitor/native-client.ts';
 import { createOfflineNodeReader } from '../monitor/offline-node-reader.ts';
 import { listLocalCephDaemons } from '../reboot/ceph/daemons.ts';
+import { listOwnChecks } from '../reboot/own-checks.ts';
 
 /** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
 export async function createClusterMonitor(
@@ -39,6 +40,7 @@ export async function createClusterMonitor(
       getApprovedUntil: () => options.lockStore?.approvedUntil,
     }),
     listCephDaemons: listLocalCephDaemons,
+    listOwnChecks,
     readers: createComponentStatusReaders(
       {
         attributes: config['pacemaker.attributes'],

@@ -3,7 +3,7 @@
 
 import { isCephOkToStopResult } from '../model/ceph.ts';
 import type { CorosyncTestResult, RebootCommandInput } from '../model/reboot.ts';
-import { parseJsonObject } from '../util/validate.ts';
+import { isStringList, parseJsonObject } from '../util/validate.ts';
 
 /** Returns the fields that follow the name of the request. */
 export function encodeCommandInput({
@@ -20,10 +20,13 @@ export function decodeCommandInput([
   restJson = '',
 ]: readonly string[]): RebootCommandInput {
   const ceph = parseJsonObject(cephJson);
-  const { corosyncTest, acceptsUnknown } = parseJsonObject(restJson);
+  const { corosyncTest, checkedResources, acceptsUnknown } = parseJsonObject(restJson);
   return {
     ceph: isCephOkToStopResult(ceph) ? ceph : undefined,
     corosyncTest: decodeCorosyncTest(corosyncTest),
+    checkedResources: isStringList(checkedResources)
+      ? (checkedResources as string[])
+      : undefined,
     acceptsUnknown: acceptsUnknown === true,
   };
 }

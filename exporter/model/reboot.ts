@@ -9,10 +9,14 @@ export interface RebootBlocker<State, Question = RebootQuestion> {
 }
 
 /** What a blocker is asked, besides the snapshot. */
-export interface RebootQuestion {
+export interface RebootQuestion extends Pick<RebootRequest, 'checkedResources'> {
   readonly node: NodeToReboot;
   /** The combined services and nodes of all resource managers. */
   readonly manager: ResourceManagerState;
+  /** The file names of the operator's reboot checks on the local node. */
+  readonly ownChecks?: readonly string[] | 'unreadable' | undefined;
+  /** The question has come from another exporter, through the lock. */
+  readonly isAskedByPeer?: boolean | undefined;
 }
 
 /** The node that a `RebootRequest` names. */
@@ -127,6 +131,11 @@ export interface RebootRequest {
   readonly ceph?: CephOkToStopResult | undefined;
   /** The result of `corosync -t` on the local node. It too is accepted only from the CLI. */
   readonly corosyncTest?: CorosyncTestResult | undefined;
+  /**
+   * The resources whose reboot checks the CLI runs before it approves. Undefined if it cannot
+   * run any. It too is accepted only from the CLI.
+   */
+  readonly checkedResources?: readonly string[] | undefined;
   /** `--accept-unknown`. It too is accepted only from the CLI. */
   readonly acceptsUnknown?: boolean | undefined;
 }
@@ -139,7 +148,7 @@ export type CorosyncTestResult =
 /** What only the command can add to a `RebootRequest`, through the control socket. */
 export type RebootCommandInput = Pick<
   RebootRequest,
-  'ceph' | 'corosyncTest' | 'acceptsUnknown'
+  'ceph' | 'corosyncTest' | 'checkedResources' | 'acceptsUnknown'
 >;
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
@@ -164,6 +173,10 @@ export interface RebootAnswer extends RebootAnnouncement {
   readonly progress?: string | undefined;
   /** In some permanent refusals: the steps to reboot the node anyway. */
   readonly procedure?: readonly string[] | undefined;
+  /** The reboot checks that have agreed. Only the command runs them. */
+  readonly passedChecks?:
+    | readonly { readonly resource: string; readonly path: string }[]
+    | undefined;
   /** This is the answer to a dry run, so it comes without the lock. */
   readonly dryRun?: boolean | undefined;
   /** When the lock that was acquired expires, in the format of RFC 3339. */

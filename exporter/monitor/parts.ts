@@ -32,6 +32,8 @@ export interface MonitorPartsOptions {
   readonly readers?: readonly ComponentStatusReader[];
   /** Lists the Ceph daemons on this node. By default, as for a simulated cluster, there are none. */
   readonly listCephDaemons?: () => readonly CephDaemon[];
+  /** Lists the operator's reboot checks on this node. By default, there are none. */
+  readonly listOwnChecks?: () => Promise<readonly string[] | undefined>;
   /** Holds the event history. By default, it is kept in memory only. */
   readonly historyStore?: HistoryStore | undefined;
   /** Keeps the reboot lock across restarts. By default, it is kept in memory only. */
@@ -115,6 +117,7 @@ export function createMonitorParts(
     readers: options.readers ?? [],
     joinsGroups,
     listCephDaemons: options.listCephDaemons ?? (() => []),
+    listOwnChecks: options.listOwnChecks,
     read: () => {
       corosync.discardCaches();
       return startRead();

@@ -11,9 +11,12 @@ import { findRefusal, findUnproven } from './verdicts.ts';
 const NEVER_CHECKED: readonly string[] = [
   'whether the node will boot again',
   'services that the cluster does not manage',
-  'replication and quorum inside applications',
+  'replication and quorum inside applications that have no reboot check',
   'storage that the exporter cannot see, such as a SAN, an external Ceph, or Ceph in an isolated container',
 ];
+
+/** The sentence that qualifies an approval with `--accept-unknown`. */
+export const NOT_PROVEN_SAFE = 'This is not proven to be safe.';
 
 /** Builds the answer about a node from the combined verdict. */
 export function buildRebootAnswer(
@@ -66,7 +69,7 @@ function describeApproval(
     names.length > 0 ? ` ${formatList(names)} will be down until it returns.` : '';
   const commands = services.flatMap(({ stopCommand }) => stopCommand ?? []);
   const subject = nodeName.startsWith('ha-manager') ? `Node ${nodeName}` : nodeName;
-  const proviso = isProven ? '' : ' This is not proven to be safe.';
+  const proviso = isProven ? '' : ` ${NOT_PROVEN_SAFE}`;
   // The names can come from a peer.
   const summary = `${subject} may reboot.${proviso}${outage}`.replace(/\s/g, ' ');
   return [summary, ...commands].join('\n');

@@ -4,6 +4,7 @@ import type { Node } from '../model/node.ts';
 import type {
   LockReleaseResult,
   RebootAnswer,
+  RebootQuestion,
   RebootRequest,
   RebootVerdict,
 } from '../model/reboot.ts';
@@ -23,10 +24,15 @@ import {
 export interface RebootApproverOptions
   extends Pick<RebootCircumstances, 'joinsGroups' | 'listCephDaemons'> {
   readonly lock: RebootLock;
+  /** Lists the operator's reboot checks, or resolves to undefined if they are unreadable. */
+  readonly listOwnChecks?: (() => Promise<readonly string[] | undefined>) | undefined;
   readonly readers: readonly ComponentStatusReader[];
   readonly read: () => Promise<ClusterState>;
   readonly resolveNode: (id: number) => Node;
 }
+
+/** A request, and what this exporter knows about its origin and its checks. */
+type Inquiry = RebootRequest & Pick<RebootQuestion, 'ownChecks' | 'isAskedByPeer'>;
 
 /** Answers `may-reboot`, from the local node's view and from those of the other exporters. */
 export class RebootApprover {
@@ -37,8 +43,9 @@ export class RebootApprover {
   }
 
   /** Decides whether a node may reboot. Except in a dry run, an approval acquires the lock. */
-  async decide(request: RebootRequest): Promise<RebootAnswer> {
+  async decide(input: RebootRequest): Promise<RebootAnswer> {
     const { lock, read } = this.#options;
+    const request = { ...input, ownChecks: await this.#listOwnChecks() };
     const { dryRun, acceptsUnknown } = request;
     const state = await read();
     const { node } = createRebootQuestion(state, request.node);
@@ -98,15 +105,23 @@ export class RebootApprover {
    * on the node to reboot announces its effects.
    */
   async judge(nodeId: number): Promise<RebootVerdict> {
-    const { verdict, isLocal } = await this.#judgeAfresh(nodeId, {});
+    const { verdict, isLocal } = await this.#judgeAfresh(nodeId, {
+      isAskedByPeer: true,
+      ownChecks: await this.#listOwnChecks(),
+    });
     return isLocal ? verdict : omitAnnouncement(verdict);
+  }
+
+  async #listOwnChecks(): Promise<RebootQuestion['ownChecks']> {
+    const { listOwnChecks } = this.#options;
+    return listOwnChecks && ((await listOwnChecks()) ?? 'unreadable');
   }
 
   /** Asks all exporters through the lock, and combines their verdicts with that of the lock. */
   async #askExporters(
     nodeId: number,
     members: readonly number[],
-    request: RebootRequest,
+    request: Inquiry,
   ): Promise<RebootVerdict> {
     const { lock } = this.#options;
     const verdicts: RebootVerdict[] = [];
@@ -121,7 +136,7 @@ export class RebootApprover {
   /** Refreshes the collectors, and judges a new snapshot. */
   async #judgeAfresh(
     nodeId: number,
-    request: RebootRequest,
+    request: Inquiry,
   ): Promise<{ verdict: RebootVerdict; isLocal: boolean }> {
     const { readers, read, resolveNode } = this.#options;
     const results = await Promise.all(
@@ -138,7 +153,7 @@ export class RebootApprover {
 
   #judgeSnapshot(
     state: ClusterState,
-    request: RebootRequest,
+    request: Inquiry,
     refreshFailures: readonly string[] = [],
   ): RebootVerdict {
     const { joinsGroups, listCephDaemons } = this.#options;

@@ -1,6 +1,6 @@
 """What the resource agents of replicated databases do, beyond what their promotion scores tell the scheduler.
 
-To add an agent, read its source, and add a row to AGENTS. Nothing else in the project knows the name of such an agent.
+To add an agent, read its source, and add a row to AGENTS. Only the list of shipped reboot checks names such agents too.
 """
 from typing import Callable, Dict, List, NamedTuple, Optional
 
@@ -51,6 +51,9 @@ class Agent(NamedTuple):
     needs_notify: bool = False
     # Whether unpromoted instances hold parts of the data. The scores then say nothing about a failover or a reboot.
     is_scale_out: Callable[[Settings, Layout], bool] = lambda *_: False
+    # Whether the cluster shows which replicas have the data, and the primary goes on without them. Otherwise, a reboot
+    # needs a reboot check.
+    has_reboot_evidence: bool = False
 
 
 def is_pgsql_promoted_late(settings: Settings, data_status: Optional[str]) -> Optional[bool]:
@@ -73,6 +76,7 @@ HANA = Agent(
     state_attribute=lambda s: '' if s.get('PREFER_SITE_TAKEOVER').lower() == 'never' else f'master-{s.resource}',
     is_not_replicating=is_negative,
     rejoins=lambda s: is_true(s.get('AUTOMATED_REGISTER')),
+    has_reboot_evidence=True,
 )
 
 # By the type of the resource, whatever its provider is.
@@ -88,6 +92,8 @@ AGENTS = {
         is_not_replicating=lambda status: status != 'LATEST' and not status.startswith('STREAMING|'),
         is_promoted_late=is_pgsql_promoted_late,
         rejoins=lambda _: False,
+        # The agent ends the synchronous commits when it loses its replica.
+        has_reboot_evidence=True,
     ),
     # A start sets the attribute to 0. Only a deep monitor checks the replication, and sets it to 1.
     'mysql': Agent(
@@ -116,5 +122,6 @@ AGENTS = {
     # The exporter's DRBD collector judges the replicas.
     'drbd': Agent(
         is_promoted_late=lambda s, _: is_true(s.get('remove_master_score_if_peer_primary')),
+        has_reboot_evidence=True,
     ),
 }

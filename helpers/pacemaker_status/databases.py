@@ -127,6 +127,8 @@ class Databases:
                 element.set('rejoins', 'false')
             if resource in self.scale_out:
                 element.set('scale-out', 'true')
+            elif database.agent.has_reboot_evidence:
+                element.set('reboot-evidence', 'true')
             for replica in self.list_replicas(resource):
                 if self.is_not_replicating(database, replica):
                     SubElement(element, 'notReplicating', node=replica.host)

@@ -6,14 +6,13 @@ import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
 import {
   createRebootQuestion,
   type ExporterRebootQuestion,
-  type RebootCircumstances,
 } from '../../exporter/reboot/question.ts';
 
 /** Builds the question about a node, for an exporter that has the lock and no Ceph. */
 export const buildRebootQuestion = (
   state: ClusterState,
   node?: string,
-  circumstances: Partial<RebootCircumstances> = {},
+  circumstances: Partial<ExporterRebootQuestion> = {},
 ): ExporterRebootQuestion => ({
   ...createRebootQuestion(state, node),
   joinsGroups: true,
@@ -25,7 +24,7 @@ export const buildRebootQuestion = (
 export function decideReboot(
   state: ClusterState,
   node?: string,
-  circumstances: Partial<RebootCircumstances> = {},
+  circumstances: Partial<ExporterRebootQuestion> = {},
 ): RebootAnswer {
   const question = buildRebootQuestion(state, node, circumstances);
   const undeclared = findBlockingProblems(question.node.aliases, state).find(

@@ -87,6 +87,7 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
     services = [],
     assumptions = [],
     notRejoining = [],
+    passedChecks = [],
     unproven,
     unmanagedGuests,
     notChecked,
@@ -101,6 +102,8 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
     yield `Does not rejoin: ${notRejoining.join(', ')}. After the takeover, the former primary is no replica until you rebuild or register it. See ${DOCS_URL}/runbooks.md#rebuild-a-former-primary`;
   if (unmanagedGuests)
     yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
+  for (const { resource, path } of passedChecks)
+    yield `Checked: ${resource}, by ${path}`;
   if (unproven !== undefined) yield `Not proven: ${unproven.join('; ')}.`;
   if (unproven !== undefined && permanent && procedure.length === 0)
     yield 'To reboot without that proof, add --accept-unknown.';

@@ -17,6 +17,7 @@ import type {
   RebootSimulation,
   ResourceInstance,
 } from './state.ts';
+import { judgeUncheckedResources } from './unchecked-resources.ts';
 
 /** Pacemaker's part in the decision on a reboot. */
 export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
@@ -25,6 +26,7 @@ export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
     { subject: "Pacemaker's simulation", judge: judgeSimulation },
     { subject: 'fencing', judge: judgeFencingWithoutQuorum },
     { subject: 'the replicated databases', judge: judgeDatabases },
+    { subject: 'the reboot checks', judge: judgeUncheckedResources },
   ],
   judgedInputs: ['simulation', 'localPrediction'],
 };
@@ -65,7 +67,7 @@ function judgeFencingWithoutQuorum(
 /** Adds what the table of agents says about the databases on the node, or that it says nothing. */
 function judgeDatabases(
   { pacemaker }: CorosyncStateWithPacemaker,
-  { node: { name, aliases } }: RebootQuestion,
+  { node: { name, aliases }, checkedResources = [] }: RebootQuestion,
 ): RebootVerdict {
   const state = getStatusIfAvailable(pacemaker);
   if (state === undefined) return SAFE;
@@ -73,16 +75,17 @@ function judgeDatabases(
   const resources = state.resources.filter(
     ({ promotable, active }) => promotable && active.some(isOnNode),
   );
+  const unchecked = resources.filter(({ id }) => !checkedResources.includes(id));
   const announcement = {
     assumptions: [
-      ...resources
+      ...unchecked
         .filter(({ id }) => !state.databases?.get(id)?.stateAttribute)
         .map(
           ({ id }) =>
             `the promotion scores of ${id} show which instances have its data`,
         ),
       // Pacemaker does not show whether a database waits for a replica at each commit.
-      ...resources
+      ...unchecked
         .filter(({ drbdResource }) => drbdResource === undefined)
         .filter(
           (resource) =>

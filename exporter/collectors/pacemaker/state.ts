@@ -174,6 +174,8 @@ export interface Database {
   readonly rejoins: boolean;
   /** Unpromoted instances hold parts of the data, so the scheduler's results prove nothing. */
   readonly isScaleOut: boolean;
+  /** The agent or a collector shows enough to approve a reboot without a reboot check. */
+  readonly hasRebootEvidence: boolean;
 }
 
 /**

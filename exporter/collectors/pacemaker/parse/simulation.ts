@@ -86,6 +86,7 @@ const readDatabase = (element: XmlElement): Database => ({
   ),
   rejoins: element.attributes.rejoins !== 'false',
   isScaleOut: element.attributes['scale-out'] === 'true',
+  hasRebootEvidence: element.attributes['reboot-evidence'] === 'true',
 });
 
 /** Parses the simulated reboot of the local node: the `proof` element of reasons.xml, if any. */
