@@ -38,7 +38,7 @@ export function simulatePacemakerStatusFiles(
 </pacemaker-result>`,
       configuration: '',
       savedCib: '',
-      reasons: renderRebootProof(isBanned),
+      reasons: DATABASE_XML + renderRebootProof(isBanned),
       losses: isBanned ? FAILOVER_BLOCKERS_XML : '',
     };
     return { text: `${texts[name]}<!-- ${online.join()} ${isBanned} -->`, ageMs: 0 };
@@ -99,6 +99,8 @@ function renderHistory(failureTimeMs: number, web: WebOperation | undefined): st
   exitreason="The queue is locked" last-rc-change="${at(0)}"/></failures>
 <fence_history><fence_event action="reboot" target="node5" delegate="node2" status="success" completed="${at(24)}"/></fence_history>`;
 }
+
+const DATABASE_XML = '<database resource="db" attribute="master-db"/>';
 
 const BANS_XML = [2, 3, 4, 5]
   .map(

@@ -87,6 +87,8 @@ export interface HaServiceStatus {
   readonly failover?: FailoverReadiness;
   /** For a running service: which members are stopped on purpose, such as "app is disabled". */
   readonly note?: string | undefined;
+  /** Qualifies "can fail over": what that prediction does not cover. */
+  readonly failoverNote?: string | undefined;
   /** The node whose failure the service would not survive. */
   readonly node?: string;
   /** Why the service has this status, as a clause without a final period. */

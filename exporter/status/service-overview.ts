@@ -162,6 +162,7 @@ function describeLocation({
 
 function describeFailover({ nodes, everywhere, status }: HaService): string {
   if (everywhere && status.level === 'good') return 'not needed';
+  if (status.failoverNote) return `${status.text} (${status.failoverNote})`;
   return status.node !== undefined && nodes.length > 1
     ? `${status.text} from ${status.node}`
     : status.text;

@@ -26,6 +26,15 @@ export function listWorkingNodes(
     .map(({ node }) => node);
 }
 
+/** Whether a resource is promotable, and nothing in the cluster shows whether it replicates. */
+export function hidesReplication(
+  { id, promotable }: PacemakerResource,
+  { databases }: PacemakerState,
+): boolean {
+  const database = databases?.get(id);
+  return promotable && !database?.stateAttribute && !database?.hasRebootEvidence;
+}
+
 /** Says that the replicas on some nodes do not replicate. */
 export const explainReplicas = (
   { id }: PacemakerResource,

@@ -8,6 +8,7 @@ import type {
 } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { formatListWithIsOrAre } from '../../util/text.ts';
+import { hidesReplication } from './databases.ts';
 import { findResourceById } from './lookup.ts';
 import { getCompleteRebootSimulation } from './reboot-simulation.ts';
 import {
@@ -114,6 +115,10 @@ function describeService(
     status: {
       ...levelAndText,
       note: levelAndText.failover && describeStoppedMembers(resources),
+      ...(kind === 'ready' &&
+        resources.some((each) => hidesReplication(each, state)) && {
+          failoverNote: 'replication not monitored',
+        }),
       ...(node !== undefined && { node }),
       reason,
       command,

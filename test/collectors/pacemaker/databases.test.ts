@@ -17,6 +17,7 @@ interface Situation {
   readonly risks?: string;
   readonly blocker?: FailoverBlocker;
   readonly acceptsUnknown?: boolean;
+  readonly checkedResources?: readonly string[];
 }
 
 const DATABASE = { clone: 'db-clone', promotable: true };
@@ -29,6 +30,7 @@ function ask(
     risks = '',
     blocker,
     acceptsUnknown,
+    checkedResources = ['db'],
   }: Situation = {},
 ) {
   const pacemaker = buildPacemaker([buildResource('db', instances, DATABASE)], {
@@ -46,11 +48,11 @@ function ask(
   const state = blocker
     ? evaluate({ ...cluster, peerReports: { ...cluster.peerReports, 1: report } })
     : cluster;
-  return decideReboot(state, 'node1', { acceptsUnknown });
+  return decideReboot(state, 'node1', { acceptsUnknown, checkedResources });
 }
 
 const NOT_REJOINING =
-  '<database resource="db" attribute="db-data-status" rejoins="false"/>';
+  '<database resource="db" attribute="db-data-status" rejoins="false" reboot-evidence="true"/>';
 
 test('an approval says that the former primary will not rejoin, and links the runbook', () => {
   const answer = ask(NOT_REJOINING);
@@ -69,10 +71,12 @@ test.each([
 
 test('an approval says so if a database is judged only by its promotion scores', () => {
   const instances = ['node1*', 'node2', 'node3'];
-  expect(ask('', { instances }).assumptions).toEqual([
+  const unchecked = { instances, checkedResources: [], acceptsUnknown: true };
+  expect(ask('', unchecked).assumptions).toEqual([
     expect.stringContaining('promotion scores of db'),
   ]);
-  expect(ask(NOT_REJOINING, { instances }).assumptions).toEqual([]);
+  expect(ask('', { instances }).assumptions).toEqual([]);
+  expect(ask(NOT_REJOINING, unchecked).assumptions).toEqual([]);
   expect(ask('', { instances: ['node2*', 'node3'] }).assumptions).toEqual([]);
 });
 
@@ -80,11 +84,14 @@ test.each([
   ['primary', ['node1*', 'node2']],
   ['replica', ['node1', 'node2*']],
 ])(
-  'the approval for the %s of two instances says that synchronous commits would hang',
+  'the approval for the %s of two instances without a check says that synchronous commits would hang',
   (_, instances) => {
-    expect(ask(NOT_REJOINING, { instances }).assumptions).toEqual([
-      'db accepts writes without a replica (if its commits are synchronous, they hang until node1 is back)',
-    ]);
+    expect(ask(NOT_REJOINING, { instances }).assumptions).toEqual([]);
+    expect(ask(NOT_REJOINING, { instances, checkedResources: [] }).assumptions).toEqual(
+      [
+        'db accepts writes without a replica (if its commits are synchronous, they hang until node1 is back)',
+      ],
+    );
   },
 );
 
@@ -158,3 +165,19 @@ test.each(['promoted', 'demoted'] as const)(
     expect(services[0]?.lastNode).toBe('node1');
   },
 );
+
+test.each([
+  ['', 'can fail over (replication not monitored)'],
+  ['<database resource="db" attribute="master-db"/>', 'can fail over'],
+  ['<database resource="db" reboot-evidence="true"/>', 'can fail over'],
+])('with "%s", the status of a database is "%s"', (xml, failoverText) => {
+  const resources = [
+    buildResource('db', ['node1*', 'node2'], DATABASE),
+    buildResource('web', ['node1']),
+  ];
+  const pacemaker = buildPacemaker(resources, { databases: parseDatabases(xml) });
+  expect(serializeStatusV1(buildCluster({ pacemaker })).services).toMatchObject([
+    { failover: 'ready', failoverText },
+    { name: 'web', failoverText: 'can fail over' },
+  ]);
+});
