@@ -2,9 +2,10 @@
 
 To add an agent, read its source, and add a row to AGENTS. Only the list of shipped reboot checks names such agents too.
 """
+import re
 from typing import Callable, Dict, List, NamedTuple, Optional
 
-from .cib import is_negative, is_true
+from .cib import is_negative
 
 
 class Settings(NamedTuple):
@@ -14,10 +15,16 @@ class Settings(NamedTuple):
     parameters: Dict[str, str]
     # Whether a monitor of the replicas has an OCF_CHECK_LEVEL above zero.
     has_deep_monitor: bool
+    # The file of the agent. Empty in a bundle, whose container has its own.
+    agent_path: str
 
     def get(self, parameter: str, default: str = '') -> str:
         """Returns the value of a parameter of the agent."""
         return self.parameters.get(parameter, default)
+
+    def is_on(self, parameter: str) -> bool:
+        """Returns whether `ocf_is_true` accepts the value of a parameter. It knows other spellings than Pacemaker."""
+        return self.get(parameter) in ('yes', 'true', '1', 'YES', 'TRUE', 'True', 'ja', 'on', 'ON')
 
 
 class Layout(NamedTuple):
@@ -49,6 +56,8 @@ class Agent(NamedTuple):
     arbitrator: str = ''
     # Whether the replicas learn of their primary only from notifications, and get a score without them.
     needs_notify: bool = False
+    # Whether the replicas elect the next primary, which needs as many of them as `clone-max`, less one.
+    needs_full_election: bool = False
     # Whether unpromoted instances hold parts of the data. The scores then say nothing about a failover or a reboot.
     is_scale_out: Callable[[Settings, Layout], bool] = lambda *_: False
     # Whether the cluster shows which replicas have the data, and the primary goes on without them. Otherwise, a reboot
@@ -64,6 +73,17 @@ def is_pgsql_promoted_late(settings: Settings, data_status: Optional[str]) -> Op
     return data_status in ('LATEST', 'STREAMING|SYNC') or data_status == 'STREAMING|ASYNC' and not is_synchronous
 
 
+def is_mysql_replication_checked(settings: Settings) -> bool:
+    """Only a deep monitor checks the replication. Since resource-agents 4.13, that of a promotable resource always is."""
+    if settings.has_deep_monitor:
+        return True
+    try:
+        with open(settings.agent_path, 'rb') as agent:
+            return re.search(rb'if ocf_is_ms; then\s+OCF_CHECK_LEVEL=10', agent.read()) is not None
+    except OSError:
+        return False
+
+
 def is_hana_scale_out(settings: Settings, layout: Layout) -> bool:
     """A scale-out system has several nodes per site. Until the agent has named the sites, a third instance shows it."""
     name = f'hana_{settings.get("SID").lower()}_site'
@@ -75,9 +95,11 @@ HANA = Agent(
     # With "never", a secondary has a negative score even if it is in sync.
     state_attribute=lambda s: '' if s.get('PREFER_SITE_TAKEOVER').lower() == 'never' else f'master-{s.resource}',
     is_not_replicating=is_negative,
-    rejoins=lambda s: is_true(s.get('AUTOMATED_REGISTER')),
+    rejoins=lambda s: s.is_on('AUTOMATED_REGISTER'),
     has_reboot_evidence=True,
 )
+
+REDIS = Agent(needs_notify=True)
 
 # By the type of the resource, whatever its provider is.
 AGENTS = {
@@ -95,9 +117,9 @@ AGENTS = {
         # The agent ends the synchronous commits when it loses its replica.
         has_reboot_evidence=True,
     ),
-    # A start sets the attribute to 0. Only a deep monitor checks the replication, and sets it to 1.
+    # A start sets the attribute to 0. A monitor that checks the replication sets it to 1.
     'mysql': Agent(
-        state_attribute=lambda s: s.get('reader_attribute', 'readable') if s.has_deep_monitor else '',
+        state_attribute=lambda s: s.get('reader_attribute', 'readable') if is_mysql_replication_checked(s) else '',
         is_not_replicating=lambda readable: readable == '0',
         needs_notify=True,
     ),
@@ -105,13 +127,13 @@ AGENTS = {
     'mariadb': Agent(
         is_promoted_late=lambda *_: True,
         needs_notify=True,
+        needs_full_election=True,
     ),
-    'redis': Agent(
-        needs_notify=True,
-    ),
+    'redis': REDIS,
+    'valkey': REDIS,
     # The agent ignores two_node_mode unless the cluster has exactly two nodes.
     'galera': Agent(
-        needs_majority=lambda s, layout: not (is_true(s.get('two_node_mode')) and layout.cluster_node_count == 2),
+        needs_majority=lambda s, layout: not (s.is_on('two_node_mode') and layout.cluster_node_count == 2),
         arbitrator='garbd',
     ),
     'SAPHana': HANA,
@@ -121,7 +143,7 @@ AGENTS = {
     ),
     # The exporter's DRBD collector judges the replicas.
     'drbd': Agent(
-        is_promoted_late=lambda s, _: is_true(s.get('remove_master_score_if_peer_primary')),
+        is_promoted_late=lambda s, _: s.is_on('remove_master_score_if_peer_primary'),
         has_reboot_evidence=True,
     ),
 }

@@ -15,9 +15,9 @@ Edit = Callable[[], object]
 # The kinds of cause, with faults first and deliberate settings last. If several repairs would each help, the earliest is
 # reported. The names are part of the output format: see helpers/README.md.
 CAUSE_KINDS = (
-    'noDevice', 'ban', 'failed', 'outdated', 'attribute', 'noNotify', 'unfit', 'rival', 'full', 'schedule', 'locked',
-    'quorum', 'offline', 'shutdown', 'standby', 'unhealthy', 'maintenance', 'maintenanceMode', 'unmanaged', 'ticketLost',
-    'disabled', 'stopAll', 'ticket', 'refused', 'constraint', 'optIn', 'order',
+    'noDevice', 'ban', 'failed', 'outdated', 'attribute', 'noNotify', 'noElection', 'unfit', 'rival', 'full', 'schedule',
+    'locked', 'quorum', 'offline', 'shutdown', 'standby', 'unhealthy', 'maintenance', 'maintenanceMode', 'unmanaged',
+    'ticketLost', 'disabled', 'stopAll', 'ticket', 'refused', 'constraint', 'optIn', 'order',
 )
 
 ONLINE_NODE_STATE = {'in_ccm': 'true', 'crmd': 'online', 'join': 'member', 'expected': 'member'}

@@ -1,4 +1,5 @@
 """Applies the table of agents to the promotable resources of a cluster."""
+import os
 from typing import Dict, Iterator, List, Optional, Set, Tuple
 from xml.etree.ElementTree import Element, SubElement
 
@@ -29,7 +30,13 @@ class Database:
             for monitor in owner.iterfind('operations/op[@name="monitor"]') if monitor.get('role') not in PROMOTED_ROLES
             for pair in monitor.iterfind('*/nvpair[@name="OCF_CHECK_LEVEL"]')
         ]
-        self.settings = Settings(self.resource, parameters, any(map(is_positive, check_levels)))
+        agent_path = '' if clone.tag == 'bundle' else os.path.join(
+            os.environ.get('OCF_ROOT', '/usr/lib/ocf'), 'resource.d',
+            definitions[0].get('provider', ''), definitions[0].get('type', ''))
+        self.settings = Settings(self.resource, parameters, any(map(is_positive, check_levels)), agent_path)
+        # Empty if the default applies, which is the number of nodes.
+        replicas = (each.get('replicas', '') for each in clone if each.get('image'))
+        self.clone_max = next(replicas, options.get('clone-max', ''))
         self.state_attribute = self.agent.state_attribute(self.settings)
         self.is_unique = is_true(options.get('globally-unique', ''))
         # A bundle takes the option from its primitive. A clone does not.
@@ -58,6 +65,7 @@ class Databases:
         self.placement = placement
         self.by_resource = {each.resource: each for each in list_databases(root)}
         nodes = root.findall('configuration/nodes/node')
+        self.node_count = len(nodes)
         self.cluster_node_count = sum(node.get('type') != 'remote' for node in nodes)
         self.attributes_by_node: Dict[str, Dict[str, str]] = {}
         for owner in nodes + root.findall('status/node_state'):
@@ -76,9 +84,21 @@ class Databases:
         self.objections: Dict[Tuple[str, str], Tuple[str, str]] = {}
         for resource, database in self.by_resource.items():
             for replica in self.list_replicas(resource):
-                if database.lacks_notify or self.is_not_replicating(database, replica):
-                    cause = ('noNotify', '') if database.lacks_notify else ('unfit', database.state_attribute)
+                cause = self.find_objection(database, replica)
+                if cause:
                     self.objections[replica.node, resource] = self.objections[replica.host, resource] = cause
+
+    def find_objection(self, database: Database, replica: Instance) -> Optional[Tuple[str, str]]:
+        """Returns the kind and the detail of the cause that keeps a replica from taking over, if there is one."""
+        if database.lacks_notify:
+            return 'noNotify', ''
+        if self.is_not_replicating(database, replica):
+            return 'unfit', database.state_attribute
+        if database.agent.needs_full_election:
+            needed = (int(database.clone_max) if database.clone_max.isdecimal() else self.node_count) - 1
+            if len(self.list_replicas(database.resource)) < needed:
+                return 'noElection', str(needed)
+        return None
 
     def describe_layout(self, resource: str) -> Layout:
         """Returns what the table may know about the cluster."""

@@ -13,7 +13,7 @@ RESOURCE_TAGS = ('primitive', 'group', 'clone', 'master', 'bundle')
 # Repairs of these kinds are named after the resource, tag, template or constraint that they change. "unmanaged" is not
 # listed, because an unmanaged resource also blocks the resources that it depends on.
 RESOURCE_CAUSES = (
-    'ban', 'failed', 'outdated', 'attribute', 'noNotify', 'unfit', 'rival', 'schedule', 'disabled', 'refused',
+    'ban', 'failed', 'outdated', 'attribute', 'noNotify', 'noElection', 'unfit', 'rival', 'schedule', 'disabled', 'refused',
     'constraint', 'order',
 )
 

@@ -19,6 +19,7 @@ export const SIMULATED_OBSTACLE_KINDS = [
   'maintenanceMode',
   'minority',
   'noDevice',
+  'noElection',
   'noNode',
   'noNotify',
   'offline',
@@ -428,6 +429,11 @@ export function describeSingleObstacle(
     case 'noNotify':
       return readOnly(
         `the clone of ${name} lacks notify=true, without which its replicas do not follow the primary`,
+        SEE_DATABASE_RUNBOOK,
+      );
+    case 'noElection':
+      return readOnly(
+        `the agent of ${name} needs ${cause.detail} running replicas to elect a primary, which is clone-max less one`,
         SEE_DATABASE_RUNBOOK,
       );
     case 'minority':

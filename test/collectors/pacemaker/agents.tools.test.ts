@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { tempDir } from '../../support/temp-dir.ts';
 import { findStatus, formatIdentity } from './assess.ts';
 import { type Attributes, clone, primitive, Scheduler } from './scheduler.ts';
 
@@ -101,6 +104,13 @@ test.each<[string, string, (number | Attributes)[], Options, string[]]>([
     { meta: { notify: 'false' } },
     ['notReady', NOT_READY],
   ],
+  [
+    'gets no notifications',
+    'valkey',
+    [1000, 1],
+    { meta: { notify: 'false' } },
+    ['notReady', NOT_READY],
+  ],
   ['is in sync', 'SAPHanaController', [150, 100], {}, ['ready']],
   ['is out of sync', 'SAPHana', [150, { 'master-db': '-INFINITY' }], {}, NO_REPLICA],
   [
@@ -140,6 +150,46 @@ test('waiting may help with a missing score, but not without notify=true', () =>
   ]);
   expect(redis.listRebootRisks('node1')).toEqual(['stops db']);
   expect(redis.listRebootRisks('node2')).toEqual([]);
+});
+
+test('the attribute of mysql counts without a deep monitor if the installed agent always checks', () => {
+  const directory = join(tempDir, 'resource.d/pacemaker');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(
+    join(directory, 'mysql'),
+    'if ocf_is_ms; then\n  OCF_CHECK_LEVEL=10\nfi\n',
+  );
+  vi.stubEnv('OCF_ROOT', tempDir);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(judge(buildDatabase('mysql', [3601, mysqlReplica()]))).toEqual(NO_REPLICA);
+});
+
+test('MariaDB fails over only if all other instances can take part in the election', () => {
+  const build = (third: Attributes, meta: Attributes = {}) =>
+    buildDatabase('mariadb', [100, {}, third], { meta });
+  expect(build({}).getStatus('db')?.failover).toBe('ready');
+  expect(build({ standby: 'on' }, { 'clone-max': 2 }).getStatus('db')?.failover).toBe(
+    'ready',
+  );
+  const cluster = build({ standby: 'on' });
+  expect(cluster.getStatus('db')).toMatchObject({
+    failover: 'notReady',
+    reason: expect.stringContaining('needs 2 running replicas'),
+  });
+  expect(cluster.listRebootRisks('node1')).toContain('stops db');
+});
+
+test.each([
+  ['drbd', true],
+  ['pgsql', true],
+  ['SAPHana', true],
+  ['SAPHanaController', true],
+  ['pgsqlms', false],
+  ['mysql', false],
+  ['Stateful', false],
+])('whether the row of %s is evidence for a reboot is %s', (type, expected) => {
+  const state = buildDatabase(type, [150, 100], { checkLevel: 10 }).readState();
+  expect(state.databases?.get('db')?.hasRebootEvidence ?? false).toBe(expected);
 });
 
 const onNode3 = (id: string, score: string) =>
@@ -239,6 +289,8 @@ test.each<[string, Attributes, boolean]>([
   ['pgsql', {}, false],
   ['pgsqlms', {}, true],
   ['SAPHana', {}, false],
+  ['SAPHana', { AUTOMATED_REGISTER: 'Yes' }, false],
+  ['SAPHana', { AUTOMATED_REGISTER: 'YES' }, true],
   ['SAPHanaController', { AUTOMATED_REGISTER: 'true' }, true],
 ])(
   'whether a former primary of %s with %j rejoins is %s',
