@@ -198,7 +198,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     summary: 'Decide whether a node may reboot, and acquire the reboot lock',
     description: [
       'Decides whether this node, or NODE, can reboot without an outage. An approval acquires the cluster-wide reboot lock: other nodes are refused until the node has rebooted, or for ten minutes. The command does not reboot the node.',
-      'It approves only what is proven to be safe, and lists every service that moves, restarts or is down. While a simulation runs, it waits for up to five minutes, and shows the progress on stderr.',
+      'It approves only with evidence, and lists the services that it predicts to move, restart or be down. As root on the node itself, it also runs the reboot checks that ask the databases there, including those in /etc/corosync-exporter/reboot-checks. While a simulation runs, it waits for up to five minutes, and shows the progress on stderr.',
     ],
     acceptsNode: true,
     flags: [

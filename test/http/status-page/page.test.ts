@@ -116,7 +116,7 @@ describe('services', () => {
     expect(summary).toContain('Cause: vip is banned from node2 and node3.');
     expect(summary).toContain('Next step: crm_resource --clear --resource vip');
     expect(services).toMatch(
-      /web vip and nginx running node1 cannot fail over Cause: .* db running node2 \(promoted\), node3 can fail over$/,
+      /web vip and nginx running node1 cannot fail over Cause: .* db running node2 \(promoted\), node3 can fail over \(replication not monitored\)$/,
     );
   });
 
