@@ -45,12 +45,32 @@ const formatStandIn = (monitors: string): string =>
   `<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"><operations>${monitors}</operations></primitive>`;
 
 /** The parts of the configuration in which the kinds of database differ. */
-interface DatabaseConfiguration {
+export interface DatabaseConfiguration {
   readonly primitive: string;
   readonly address?: string;
   readonly constraints?: string;
   readonly stickiness?: number;
+  readonly cloneOptions?: object;
+  /** The agent sets the first promotion scores itself. */
+  readonly setsScores?: boolean;
 }
+
+/** Returns the configuration of a real database, behind an address that follows a promoted instance. */
+export const configureRealDatabase = (
+  agent: string,
+  parameters: object,
+  cloneOptions: object,
+): DatabaseConfiguration => ({
+  primitive: `<primitive id="db" class="ocf" provider="heartbeat" type="${agent}">
+    ${formatPairs('instance_attributes', 'db-options', parameters)}
+    <operations>${formatMonitor(10, 'Promoted')}${formatMonitor(11, 'Unpromoted')}</operations>
+  </primitive>`,
+  address: REAL_ADDRESS,
+  constraints: `${ADDRESS_FOLLOWS_PRIMARY}/>`,
+  stickiness: 100,
+  cloneOptions,
+  setsScores: true,
+});
 
 const CONFIGURATIONS: Readonly<Record<Layout['database'], DatabaseConfiguration>> = {
   promotable: {
@@ -82,14 +102,18 @@ const CONFIGURATIONS: Readonly<Record<Layout['database'], DatabaseConfiguration>
 };
 
 /** Returns the configuration of a cluster with the database `db`, which prefers node1 as its primary. */
-export function createCib(layout: Layout): string {
+export function createCib(
+  layout: Layout,
+  configuration: DatabaseConfiguration = CONFIGURATIONS[layout.database],
+): string {
   const { nodes, hasFencing, database } = layout;
   const {
     primitive,
     address = '',
     constraints = '',
     stickiness,
-  } = CONFIGURATIONS[database];
+    setsScores,
+  } = configuration;
   const options = formatPairs('cluster_property_set', 'cib-bootstrap-options', {
     'stonith-enabled': hasFencing,
     'dc-deadtime': '8s',
@@ -99,12 +123,13 @@ export function createCib(layout: Layout): string {
   // As with PostgreSQL's agents, the promotion scores are permanent attributes.
   const nodeElements = Array.from({ length: nodes }, (_, index) => index + 1).map(
     (id) => `<node id="${id}" uname="node${id}">
-      ${formatPairs('instance_attributes', `nodes-${id}`, { 'master-db': 1001 - id })}
+      ${formatPairs('instance_attributes', `nodes-${id}`, setsScores ? {} : { 'master-db': 1001 - id })}
     </node>`,
   );
   const cloneOptions = {
     promotable: isPromotable(layout),
     notify: database === 'postgres',
+    ...configuration.cloneOptions,
   };
   return adaptToInstalledPacemaker(`<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="0">
   <configuration>

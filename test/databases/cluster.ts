@@ -7,6 +7,7 @@ import { Lab } from '../lab/lab.ts';
 import { listNamespaceProcesses } from '../lab/network.ts';
 import { getStatefulAgentPath, Pacemaker } from '../lab/pacemaker.ts';
 import { pollUntil, readProcFile, sendSignal } from '../lab/processes.ts';
+import { runMayRebootWithChecks } from '../lab/reboot-checks.ts';
 import { buildRelease, type Release } from '../lab/releases.ts';
 import { startPacemakerHelper } from '../lab/services.ts';
 import { createCib, isPromotable, type Layout } from './cib.ts';
@@ -70,11 +71,7 @@ export class DatabaseCluster {
   /** Starts Pacemaker and, once the database works everywhere, the exporters. */
   async start(): Promise<void> {
     for (const { nodeid } of this.lab.nodes) this.#startPacemaker(nodeid);
-    await this.waitFor(
-      'the start of the database',
-      () =>
-        this.servingNodes.length > 0 && this.workingNodes.length === this.layout.nodes,
-    );
+    await this.waitFor('the start of the database', () => this.worksEverywhere());
     for (const nodeid of this.poweredNodes) await this.#startMonitoring(nodeid);
     for (const { exporter } of this.exporters.values())
       await exporter.scrapeUntil(
@@ -217,17 +214,32 @@ export class DatabaseCluster {
     await this.#startMonitoring(nodeid);
   }
 
-  /** Asks on a node whether it may reboot, once no simulation is running. Takes no lock. */
-  async askForReboot(nodeid: number): Promise<RebootAnswer> {
-    const { exporter } = buildRelease(this.#release);
-    const variable = `STATE_DIRECTORY=${this.lab.node(nodeid).stateDir}`;
-    const command = [variable, exporter, 'may-reboot', '--dry-run', '--json'];
-    return JSON.parse((await this.lab.exec(nodeid, 'env', command)).stdout);
+  /** Asks on a node whether it may reboot, once no simulation is running. By default, it takes no lock. */
+  async askForReboot(nodeid: number, args = ['--dry-run']): Promise<RebootAnswer> {
+    const { stdout } = await runMayRebootWithChecks(
+      this.lab,
+      nodeid,
+      ['--json', ...args],
+      this.#release,
+    );
+    return JSON.parse(stdout);
+  }
+
+  /** Whether the database serves clients, and has a working instance on each node. */
+  async worksEverywhere(): Promise<boolean> {
+    return (
+      this.servingNodes.length > 0 && this.workingNodes.length === this.layout.nodes
+    );
   }
 
   /** Removes the lab. */
   async close(): Promise<void> {
     await this.lab.down();
+  }
+
+  /** Returns Pacemaker's first configuration. */
+  protected createCib(): string {
+    return createCib(this.layout);
   }
 
   /** Removes what a real loss of power would, besides processes and state files. */
@@ -242,7 +254,7 @@ export class DatabaseCluster {
   #startPacemaker(nodeid: number): void {
     this.#pacemakers.set(
       nodeid,
-      new Pacemaker(this.lab, nodeid, createCib(this.layout)),
+      new Pacemaker(this.lab, nodeid, this.createCib(), `node${nodeid}`),
     );
   }
 

@@ -24,7 +24,8 @@ const START_SCRIPT = `
   mount --bind "$2" /usr/sbin/fence_legacy
   if [ -e "$3" ]; then mount --bind "$3" /usr/lib/ocf/resource.d/pacemaker/Stateful; fi
   if [ -e /proc/sysrq-trigger ]; then mount --bind /dev/null /proc/sysrq-trigger; fi
-  exec setpriv --bounding-set -sys_boot -- pacemakerd -f`;
+  if [ "$4" ]; then set -- unshare --uts sh -c 'hostname "$0" && exec "$@"' "$4"; else set --; fi
+  exec "$@" setpriv --bounding-set -sys_boot -- pacemakerd -f`;
 
 /** Returns the directory with the state and the logs of a node's Pacemaker. */
 export const getPacemakerDirectory = (lab: Lab, nodeid: number): string =>
@@ -40,8 +41,11 @@ export class Pacemaker {
   readonly #nodeid: number;
   readonly #process: ChildProcess;
 
-  /** Starts pacemakerd. `cib` is the initial configuration, and is ignored on later starts. */
-  constructor(lab: Lab, nodeid: number, cib?: string) {
+  /**
+   * Starts pacemakerd. `cib` is the initial configuration, and is ignored on later starts.
+   * `hostname` is for agents that take `uname -n` for the name of their node.
+   */
+  constructor(lab: Lab, nodeid: number, cib?: string, hostname = '') {
     this.#lab = lab;
     this.#nodeid = nodeid;
     const directory = getPacemakerDirectory(lab, nodeid);
@@ -59,6 +63,7 @@ export class Pacemaker {
         directory,
         FENCE_AGENT,
         getStatefulAgentPath(lab),
+        hostname,
       ],
       {
         stdio: ['ignore', output, output],
