@@ -115,20 +115,21 @@ test('every command that the manual lists for the demo succeeds', async () => {
 });
 
 test('the commands ask the running demo, so they share its reboot lock', async () => {
+  // node2 and node3 run the database, whose check only their own commands can run.
   await expect
-    .poll(() => run('may-reboot node2 --demo'), RETRY)
+    .poll(() => run('may-reboot node4 --demo'), RETRY)
     .toMatchObject({
       code: 0,
       stdout: expect.not.stringContaining('too old'),
     });
   await expect
     .poll(async () => (await run('status --demo')).stdout, RETRY)
-    .toMatch(/^Reboot lock: held by node2/m);
+    .toMatch(/^Reboot lock: held by node4/m);
   await expect
-    .poll(() => run('may-reboot node3 --demo'), RETRY)
+    .poll(() => run('may-reboot node5 --demo'), RETRY)
     .toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/^Do not reboot node3\. .*node2/),
+      stdout: expect.stringMatching(/^Do not reboot node5\. .*node4/),
     });
   await expect
     .poll(() => run('may-reboot --release --demo'), RETRY)

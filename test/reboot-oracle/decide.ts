@@ -60,10 +60,15 @@ await serveQuestions(async (question) => {
   return states.map((own, index) => {
     const node = question.nodes[index] as string;
     // The lock needs the approval of every exporter.
-    const answer =
-      [own, ...states]
-        .map((state) => decideReboot(state, node))
-        .find(({ yes }) => !yes) ?? decideReboot(own, node);
+    // The mock agents keep their scores true, so the operator's checks trust the scores.
+    const checkedResources = own.manager.services.flatMap(({ parts }) =>
+      parts.map(({ id }) => id),
+    );
+    const ownAnswer = decideReboot(own, node, { checkedResources });
+    const peerAnswers = states
+      .filter((state) => state !== own)
+      .map((state) => decideReboot(state, node, { isAskedByPeer: true }));
+    const answer = [ownAnswer, ...peerAnswers].find(({ yes }) => !yes) ?? ownAnswer;
     const { manager } = buildRebootQuestion(own, node);
     return {
       ...answer,

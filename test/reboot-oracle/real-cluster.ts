@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InterruptedService } from '../../exporter/model/reboot.ts';
-import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
+import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { listNamespaceProcesses } from '../lab/network.ts';
 import { pollUntil, readProcFile, sendSignal } from '../lab/processes.ts';
@@ -24,6 +24,11 @@ import {
   startExternalQnetd,
   startQdevice,
 } from '../lab/qdevice.ts';
+import {
+  runMayRebootWithChecks,
+  TRUST_THE_SCORES,
+  writeOwnCheck,
+} from '../lab/reboot-checks.ts';
 import {
   createRemoteKeyDirectory,
   downloadPacemakerRemoted,
@@ -197,7 +202,10 @@ async function askMayReboot(lab: Lab, nodeid: number): Promise<string> {
   await pollUntil(() => lab.nodes.every(hasPredicted), 120_000);
   // An exporter sends its prediction to the others when it is scraped.
   for (const exporter of [...exporters, ...exporters]) await exporter.scrape();
-  const command = `STATE_DIRECTORY=${lab.node(nodeid).stateDir} ${EXPORTER_PATH} may-reboot --json 2>/dev/null`;
+  // The mock agents keep their scores true.
+  const resources = await runShell(lab, nodeid, 'cibadmin --query --scope resources');
+  for (const [, id = ''] of resources.matchAll(/<primitive [^>]*?\bid="([^"]+)"/g))
+    writeOwnCheck(lab, id, TRUST_THE_SCORES);
   const readGeneration = (runDir: string, name: string) =>
     /<!--.*-->\s*$/.exec(
       readProcFile(join(runDir, `corosync-exporter/${name}.xml`)),
@@ -211,7 +219,7 @@ async function askMayReboot(lab: Lab, nodeid: number): Promise<string> {
   const isFinal = async (): Promise<boolean> => {
     // While a simulation is pending, the refusal can name a problem that it would overrule.
     if (isSimulationPending()) return false;
-    answer = await runShell(lab, nodeid, command);
+    answer = (await runMayRebootWithChecks(lab, nodeid, ['--json'])).stdout;
     if (isSimulationPending()) return false;
     return !/Try again|still running|respond|no exporter reports/.test(answer);
   };
