@@ -155,7 +155,7 @@ function describeLocation({
   if (everywhere && status.level === 'good') return 'all available nodes';
   if (promoted.length === 0) return formatList(nodes);
   const others = nodes.filter((node) => !promoted.includes(node));
-  return [`${formatList(promoted)} (promoted)`, formatList(others)]
+  return [...promoted.map((node) => `${node} (promoted)`), formatList(others)]
     .filter(Boolean)
     .join(', ');
 }

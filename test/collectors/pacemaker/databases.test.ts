@@ -181,3 +181,14 @@ test.each([
     { name: 'web', failoverText: 'can fail over' },
   ]);
 });
+
+test('each of several primaries is marked as promoted', () => {
+  const db = buildResource('db', ['node1*', 'node2*', 'node3'], {
+    ...DATABASE,
+    promotedMax: 2,
+  });
+  const { services } = serializeStatusV1(
+    buildCluster({ pacemaker: buildPacemaker([db]) }),
+  );
+  expect(services[0]?.nodesText).toBe('node1 (promoted), node2 (promoted), node3');
+});
