@@ -11,7 +11,7 @@ import {
 } from './databases.ts';
 import { isResourceServedByOtherNode } from './failover.ts';
 import { findFencingObstacle, isCertain } from './fencing.ts';
-import { findNodeByName } from './lookup.ts';
+import { findNodeByName, findResourceById } from './lookup.ts';
 import { listNodesServingClients, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus } from './service-status.ts';
 import type { PacemakerResource, PacemakerState } from './state.ts';
@@ -80,6 +80,29 @@ function findDatabaseRisk(
   return { kind: 'lacksReplica', reason, command };
 }
 
+/**
+ * Returns the status of a resource that runs with a primary whose own failover is in doubt. The
+ * scheduler would move it, but the clients would find no working database there.
+ */
+function findRiskOfFollowedPrimary(
+  { dependencies }: PacemakerResource,
+  node: string,
+  state: PacemakerState,
+  blocked: ReadonlyMap<string, unknown> | undefined,
+): PacemakerServiceStatus | undefined {
+  const database = dependencies
+    .filter(({ colocated, promoted }) => colocated && promoted)
+    .flatMap(({ resource = '' }) => findResourceById(state, resource) ?? [])
+    .find((each) => blocked?.has(each.id) || findDatabaseRisk(each, node, state));
+  return (
+    database && {
+      kind: 'unjudged',
+      reason: `it follows the primary of ${database.id}, which might not survive a failure of ${node}`,
+      command: SEE_DATABASE_RUNBOOK,
+    }
+  );
+}
+
 function explainMissingPrediction(
   nodes: readonly string[],
   withoutExporter: readonly string[],
@@ -131,7 +154,8 @@ export function findFailoverRisk(
   if (!blockers?.has(resource.id))
     return (
       findUncertainFencing(resource, node, state) ??
-      findDatabaseRisk(resource, node, state)
+      findDatabaseRisk(resource, node, state) ??
+      findRiskOfFollowedPrimary(resource, node, state, blockers)
     );
   // A peer omits the causes if its report would otherwise be too large.
   const {

@@ -192,3 +192,30 @@ test('each of several primaries is marked as promoted', () => {
   );
   expect(services[0]?.nodesText).toBe('node1 (promoted), node2 (promoted), node3');
 });
+
+test.each([
+  ['is healthy', '', [], 'ready'],
+  ['would have no majority', '', ['db'], 'unknown'],
+  [
+    'lacks a replica',
+    '<database resource="db"><notReplicating node="node2"/></database>',
+    [],
+    'unknown',
+  ],
+])('an address follows a database that %s', (_, xml, blockedResources, failover) => {
+  const dependencies = [{ resource: 'db', promoted: true, colocated: true }];
+  const resources = [
+    buildResource('db', ['node1*', 'node2', 'node3'], DATABASE),
+    buildResource('vip', ['node1'], { dependencies }),
+  ];
+  const cluster = buildCluster({
+    pacemaker: buildPacemaker(resources, { databases: parseDatabases(xml) }),
+  });
+  const report = { ...cluster.peerReports[1], blockedResources };
+  const state = evaluate({
+    ...cluster,
+    peerReports: { ...cluster.peerReports, 1: report },
+  });
+  const { services } = serializeStatusV1(state);
+  expect(services.find(({ name }) => name === 'vip')?.failover).toBe(failover);
+});
