@@ -1,4 +1,4 @@
-// node test/approvals/run.ts [PATTERN] [--parallel N]
+// npm run soak -- approvals [PATTERN] [--parallel N]
 // Asks every node of a faulty cluster whether it may reboot, and carries out each approval. The
 // other nodes must keep quorum and their services, and the node must rejoin. With RELEASE=2.0.0,
 // the nodes run that release.

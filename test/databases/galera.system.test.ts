@@ -1,3 +1,5 @@
+// @module-tag soak/databases
+
 import { expect, test } from 'vitest';
 import { MANAGEMENT_LINK } from '../lab/network.ts';
 import { galeraServer, MARIADB_CLI } from './mariadb-server.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/databases
+
 import { expect, test } from 'vitest';
 import { createMariadbServer, MARIADB_CLI } from './mariadb-server.ts';
 import { ServerCluster } from './server-cluster.ts';

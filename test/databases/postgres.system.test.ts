@@ -1,3 +1,5 @@
+// @module-tag soak/databases
+
 import { expect, test } from 'vitest';
 import { getLinkAddress, MANAGEMENT_LINK } from '../lab/network.ts';
 import { sendSignal } from '../lab/processes.ts';

@@ -1,3 +1,5 @@
+// @module-tag soak/databases
+
 import { expect, test } from 'vitest';
 import { REDIS_CLI, redisServer } from './redis-server.ts';
 import { PASSWORD, ServerCluster } from './server-cluster.ts';

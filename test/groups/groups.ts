@@ -46,6 +46,12 @@ export const SOAK_GROUPS: readonly Group[] = [
     minutes: 5,
   },
   {
+    name: 'approvals',
+    subject: 'Carries out each reboot that is approved on a faulty cluster',
+    minutes: 30,
+    script: 'node test/approvals/run.ts',
+  },
+  {
     name: 'reboot-oracle',
     subject: 'may-reboot against an independent oracle, on random clusters',
     minutes: 30,
@@ -54,9 +60,16 @@ export const SOAK_GROUPS: readonly Group[] = [
   },
   {
     name: 'databases',
-    subject: 'Random faults and planned work on replicated databases',
-    minutes: 85,
-    packages: ['postgresql', 'resource-agents-paf'],
+    subject: 'Faults and rolling updates of PostgreSQL, Redis, MariaDB and Galera',
+    minutes: 100,
+    packages: [
+      'postgresql',
+      'resource-agents-paf',
+      'redis-server',
+      'mariadb-server',
+      'galera-4',
+      'rsync',
+    ],
     script: 'node test/databases/run.ts',
   },
   {

@@ -8,9 +8,11 @@ import { buildRelease, type Release } from './releases.ts';
 /** The check of an operator who trusts the promotion scores, as in docs/updates.md. */
 export const TRUST_THE_SCORES = '#!/bin/sh\n# Trust the promotion scores.\nexit 0\n';
 
-// The mount is private to the command. Only the empty directory remains on this machine.
-const MOUNT_AND_EXEC =
-  'mkdir -p "$0" /etc/corosync-exporter && mount --bind "$0" /etc/corosync-exporter && exec env "$@"';
+// The command gets a copy of /etc, because the mount point must not be created on this machine.
+const MOUNT_AND_EXEC = `
+  mkdir -p "$0" "$0-etc" && mount -t tmpfs tmpfs "$0-etc" && cp -a /etc/. "$0-etc" &&
+  mkdir -p "$0-etc/corosync-exporter" && mount --bind "$0" "$0-etc/corosync-exporter" &&
+  mount --rbind "$0-etc" /etc && exec env "$@"`;
 
 const getSettingsDirectory = (lab: Lab): string => join(lab.directory, 'settings');
 

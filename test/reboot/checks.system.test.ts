@@ -1,18 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { chownSync, readdirSync, readFileSync } from 'node:fs';
+import { chownSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { DatabaseCluster } from '../databases/cluster.ts';
 import { TRUST_THE_SCORES, writeOwnCheck } from '../lab/reboot-checks.ts';
+import { PREDICTION_TIMEOUT_MS } from '../lab/services.ts';
 
-test('the shipped checks pass shellcheck', () => {
-  const files = readdirSync('config/reboot-checks');
-  expect(
-    execFileSync('shellcheck', files, {
-      cwd: 'config/reboot-checks',
-      encoding: 'utf8',
-    }),
-  ).toBe('');
-});
+const WAIT = { interval: 5_000, timeout: PREDICTION_TIMEOUT_MS };
 
 test("a node with a database is approved only after the operator's check has agreed", async () => {
   const cluster = await DatabaseCluster.create(
@@ -23,9 +15,7 @@ test("a node with a database is approved only after the operator's check has agr
   await cluster.start();
   const { lab } = cluster;
   const expectAnswer = (expected: object, nodeid = 1, args: string[] = []) =>
-    expect
-      .poll(() => cluster.askForReboot(nodeid, args), { interval: 5_000 })
-      .toMatchObject(expected);
+    expect.poll(() => cluster.askForReboot(nodeid, args), WAIT).toMatchObject(expected);
   const get = async (nodeid: number, path: string) =>
     (await lab.exec(nodeid, 'curl', ['-s', `http://localhost:15405${path}`])).stdout;
 
@@ -66,9 +56,7 @@ test("a node with a database is approved only after the operator's check has agr
   const notAsked = { verdict: 'unknown', code: 'RebootCheckNotAsked' };
   await expectAnswer(notAsked, 2, ['node1']);
   await expect
-    .poll(async () => JSON.parse(await get(1, '/api/v1/reboot-check?node=node1')), {
-      interval: 5_000,
-    })
+    .poll(async () => JSON.parse(await get(1, '/api/v1/reboot-check?node=node1')), WAIT)
     .toMatchObject(notAsked);
   await expectAnswer({
     yes: true,

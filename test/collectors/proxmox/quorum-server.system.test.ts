@@ -1,3 +1,5 @@
+// @module-tag soak/pacemaker
+
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter } from '../../lab/exporter.ts';
