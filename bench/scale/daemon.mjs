@@ -71,11 +71,17 @@ function configureCluster() {
 async function redirectHelperFiles() {
   const { createStatusFileReader } = await load('collectors/pacemaker/helper-client');
   const { PacemakerStatusReader } = await load('collectors/pacemaker/reader');
+  const { WITHOUT_SBD } = await load('demo/simulated-pacemaker');
   const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
   const { DrbdStatusReader } = await load('collectors/drbd/reader');
   const factories = {
     pacemaker: ({ onChange }) =>
-      new PacemakerStatusReader(createStatusFileReader(runDirectory, onChange)),
+      new PacemakerStatusReader(
+        createStatusFileReader(runDirectory, onChange),
+        undefined,
+        undefined,
+        () => WITHOUT_SBD,
+      ),
     proxmox: ({ onChange }) =>
       new ProxmoxHaStatusReader(join(runDirectory, 'proxmox'), onChange),
     drbd: ({ onChange }) =>

@@ -1,5 +1,17 @@
-import type { PacemakerStatusFileReader } from '../collectors/pacemaker/helper-client.ts';
+import type {
+  PacemakerSettingsReport,
+  PacemakerStatusFileReader,
+} from '../collectors/pacemaker/helper-client.ts';
 import { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
+
+/** What pacemaker-status reports on a node that does not run sbd. */
+export const WITHOUT_SBD: PacemakerSettingsReport = {
+  sbdTimeouts: {
+    isDiskless: true,
+    watchdogSeconds: undefined,
+    startDelaySeconds: undefined,
+  },
+};
 
 /** The last start or stop of the group web on node1. */
 export interface WebOperation {
@@ -19,6 +31,9 @@ export const createDemoPacemakerReader = (
 ): PacemakerStatusReader =>
   new PacemakerStatusReader(
     simulatePacemakerStatusFiles(members, isWebBanned, getWebOperation),
+    undefined,
+    undefined,
+    () => WITHOUT_SBD,
   );
 
 /** Simulates the files of the pacemaker-status helper for the current Corosync members. */
@@ -41,7 +56,11 @@ export function simulatePacemakerStatusFiles(
       reasons: DATABASE_XML + renderRebootProof(isBanned),
       losses: isBanned ? FAILOVER_BLOCKERS_XML : '',
     };
-    return { text: `${texts[name]}<!-- ${online.join()} ${isBanned} -->`, ageMs: 0 };
+    return {
+      text: `${texts[name]}<!-- ${online.join()} ${isBanned} -->`,
+      ageMs: 0,
+      sbd: [],
+    };
   };
 }
 

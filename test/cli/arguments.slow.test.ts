@@ -71,6 +71,7 @@ test('may-reboot approves or refuses a reboot, and gives the reason', () => {
       /^node5 may reboot\.\nThe reboot lock expires at \d\d:\d\d:\d\d UTC/,
     ),
   });
+  expect(ask('--dry-run')).toMatchObject({ status: 0 });
   expect(ask('node6')).toMatchObject({
     status: 1,
     stdout: expect.stringMatching(/^Unknown node/),

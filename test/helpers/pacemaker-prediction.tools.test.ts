@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
 import { parseSimulatedObstacles } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { WITHOUT_SBD } from '../../exporter/demo/simulated-pacemaker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { currentBuild } from '../lab/releases.ts';
 import { evaluate } from '../support/evaluate.ts';
@@ -41,7 +42,10 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
   if (inBackground.includes('state="deferred"')) await helper.publishRequestedProof();
   const corosync = buildCluster();
   const { state, blockedResources, failoverBlockers } = await new PacemakerStatusReader(
-    (name) => ({ text: name === 'savedCib' ? '' : read(name), ageMs: 0 }),
+    (name) => ({ text: name === 'savedCib' ? '' : read(name), ageMs: 0, sbd: [] }),
+    undefined,
+    undefined,
+    () => WITHOUT_SBD,
   ).report(corosync);
   const peer = {
     quorate: true,

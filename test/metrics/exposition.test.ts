@@ -31,7 +31,7 @@ test('the metrics of --demo match demo.prom, and have values', async () => {
   const helperOutput = simulatePacemakerStatusFiles(() => corosync.members);
   const sbd = [{ device: '/dev/disk/by-id/sbd', up: true }];
   const pacemaker = new PacemakerStatusReader((name) =>
-    Object.assign({ text: '', ageMs: 0, sbd }, helperOutput(name)),
+    Object.assign({ text: '', ageMs: 0 }, helperOutput(name), { sbd }),
   );
   const checkId = 'CorosyncNodeVanished';
   const expose = createScraper(

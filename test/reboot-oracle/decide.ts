@@ -4,6 +4,7 @@
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import { WITHOUT_SBD } from '../../exporter/demo/simulated-pacemaker.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
@@ -29,10 +30,12 @@ const readiness = pacemakerMetrics.find(
 async function buildStates(question: OracleQuestion): Promise<ClusterState[]> {
   const reports = await Promise.all(
     question.files.map((files, index) =>
-      new PacemakerStatusReader((name) => ({
-        text: files[name] ?? '',
-        ageMs: 0,
-      })).report(buildHealthyCorosync(demo, question, index + 1)),
+      new PacemakerStatusReader(
+        (name) => ({ text: files[name] ?? '', ageMs: 0, sbd: [] }),
+        undefined,
+        undefined,
+        () => WITHOUT_SBD,
+      ).report(buildHealthyCorosync(demo, question, index + 1)),
     ),
   );
   const peerReports = Object.fromEntries(
