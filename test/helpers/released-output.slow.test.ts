@@ -46,8 +46,13 @@ test.each(['8.4', '9'])(
   },
 );
 
-test('proxmox-status writes the same bytes as the release', () => {
+test('proxmox-status only adds a column and a section to the bytes of the release', () => {
   const directory = join(DATA_DIRECTORY, 'proxmox');
   const output = runOnce('proxmox', directory, 'pve', 'replication-state');
-  expect(output).toBe(readFileSync(join(directory, 'expected'), 'utf8'));
+  // The exporter of the release reads columns by position, and sections by name.
+  expect(output).toBe(
+    readFileSync(join(directory, 'expected'), 'utf8')
+      .replace('100 node2 3 failed', '$& 5000')
+      .replace('==> disks', '==> macs\n\n$&'),
+  );
 });
