@@ -3,6 +3,8 @@ import { TAGS } from './test/groups/tags.ts';
 import { POLL_INTERVAL_MS, WAIT_TIMEOUT_MS } from './test/lab/processes.ts';
 import { LongFilesFirstSequencer } from './test/support/sequencer.ts';
 
+const GENTLE_POLL = { timeout: WAIT_TIMEOUT_MS, interval: POLL_INTERVAL_MS };
+
 const withoutRoot = {
   tags: TAGS,
   // On a busy machine, the first test of a file also waits for its imports.
@@ -18,7 +20,7 @@ const withRoot = {
   // A test consists of many waits, and each of those ends a failure much sooner.
   testTimeout: 600_000,
   hookTimeout: 600_000,
-  expect: { poll: { timeout: WAIT_TIMEOUT_MS, interval: POLL_INTERVAL_MS } },
+  expect: { poll: GENTLE_POLL },
 };
 
 const CAPTURE_LOG = 'test/support/capture-log.ts';
@@ -47,6 +49,7 @@ export default defineConfig({
         test: {
           ...withoutRoot,
           name: 'slow',
+          expect: { poll: GENTLE_POLL },
           setupFiles: [CAPTURE_LOG, HIDE_INSTALLATION],
           include: ['test/**/*.slow.test.ts'],
         },

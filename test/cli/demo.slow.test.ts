@@ -11,14 +11,10 @@ import {
 import { readConfig } from '../../exporter/config/config.ts';
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
-import { pollUntil } from '../lab/processes.ts';
+import { pollUntil, WAIT_TIMEOUT_MS } from '../lab/processes.ts';
 import { findFreePort } from '../support/free-port.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
-
-/** On a busy machine, a command can give up on the server, so the tests repeat it. */
-const RETRY = { timeout: 200_000 };
 const ADDRESS = `127.0.0.1:${await findFreePort()}`;
 const ADDRESS_FLAG = `--web.listen-address=${ADDRESS}`;
 const PRINT_URL = `${process.execPath} --no-warnings -e 'fetch(process.argv[1]).then((r) => r.text()).then(console.log)'`;
@@ -53,7 +49,7 @@ beforeAll(async () => {
       ({ ok }) => ok,
       () => false,
     );
-  expect(await pollUntil(isReady, 200_000)).toBe(true);
+  expect(await pollUntil(isReady)).toBe(true);
 });
 afterAll(() => void server.kill());
 
@@ -71,7 +67,7 @@ const readJson = async (args: string) => JSON.parse((await run(args)).stdout);
 
 test('the demo starts healthy, and its commands and routes agree', async () => {
   await expect
-    .poll(() => readJson('status --json --demo'), RETRY)
+    .poll(() => readJson('status --json --demo'))
     .toMatchObject({
       simulated: true,
       health: { level: 'ok' },
@@ -86,9 +82,9 @@ test('the demo starts healthy, and its commands and routes agree', async () => {
         ...(await readJson(`${name} --json --demo`)),
         time: expect.any(String),
       });
-    }, RETRY);
+    }, WAIT_TIMEOUT_MS);
   await expect
-    .poll(() => readJson('check --now --json --demo'), RETRY)
+    .poll(() => readJson('check --now --json --demo'))
     .toMatchObject({
       status: 'OK',
       pendingChecks: [],
@@ -105,7 +101,7 @@ test('every command that the manual lists for the demo succeeds', async () => {
       // The unit tests do not require curl.
       .replace('curl -s localhost:15405', `${PRINT_URL} http://${ADDRESS}`);
     await expect
-      .poll(() => runShell(local), { ...RETRY, message: command })
+      .poll(() => runShell(local), { message: command })
       .toMatchObject({
         code: 0,
         stdout: expect.stringMatching(/\w/),
@@ -117,22 +113,22 @@ test('every command that the manual lists for the demo succeeds', async () => {
 test('the commands ask the running demo, so they share its reboot lock', async () => {
   // node2 and node3 run the database, whose check only their own commands can run.
   await expect
-    .poll(() => run('may-reboot node4 --demo'), RETRY)
+    .poll(() => run('may-reboot node4 --demo'))
     .toMatchObject({
       code: 0,
       stdout: expect.not.stringContaining('too old'),
     });
   await expect
-    .poll(async () => (await run('status --demo')).stdout, RETRY)
+    .poll(async () => (await run('status --demo')).stdout)
     .toMatch(/^Reboot lock: held by node4/m);
   await expect
-    .poll(() => run('may-reboot node5 --demo'), RETRY)
+    .poll(() => run('may-reboot node5 --demo'))
     .toMatchObject({
       code: 1,
       stdout: expect.stringMatching(/^Do not reboot node5\. .*node4/),
     });
   await expect
-    .poll(() => run('may-reboot --release --demo'), RETRY)
+    .poll(() => run('may-reboot --release --demo'))
     .toMatchObject({ code: 0 });
 });
 
@@ -174,7 +170,7 @@ test('the demo removes its socket when it stops, and the commands then simulate 
   await once(server, 'exit');
   expect(listDemoDirectories()).toEqual([]);
   await expect
-    .poll(() => readJson('status --json --demo'), RETRY)
+    .poll(() => readJson('status --json --demo'))
     .toMatchObject({
       health: { level: 'ok' },
       checks: [],

@@ -18,7 +18,7 @@ import {
 
 // The tests run in order on one cluster. The group web runs on node1.
 
-const RETRY = { timeout: 120_000, interval: 1_000 };
+const WAIT = { timeout: 120_000, interval: 1_000 };
 const NODE_IDS = [1, 2, 3];
 /** The check that fails because the lab has no fencing. */
 const EXPECTED_CHECK_IDS = ['PacemakerFencingDisabled'];
@@ -65,7 +65,7 @@ const waitForNoAlerts = (nodeid: number, pattern: RegExp) =>
       ([, id]) => id ?? '',
     );
     expect(checkIds.filter((id) => !EXPECTED_CHECK_IDS.includes(id))).toEqual([]);
-  }, RETRY);
+  }, WAIT);
 
 test('with metrics-only on all nodes, metrics and discovery work, and nothing alerts', async () => {
   for (const nodeid of NODE_IDS) {

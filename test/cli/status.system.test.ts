@@ -15,7 +15,7 @@ import { findSchemaViolations } from '../support/documented-json.ts';
 
 // The tests run in order on one cluster, and ask node2. The group web starts on node1.
 
-const RETRY = { timeout: PREDICTION_TIMEOUT_MS, interval: 1_000 };
+const WAIT = { timeout: PREDICTION_TIMEOUT_MS, interval: 1_000 };
 
 let lab: Lab;
 let site: ClusterStack;
@@ -43,14 +43,14 @@ const waitForStatus = (expected: object) =>
     expect(status).toMatchObject(expected);
     expect(findSchemaViolations('Status', status)).toEqual([]);
     return status;
-  }, RETRY);
+  }, WAIT);
 
 async function expectText(args: readonly string[], ...patterns: RegExp[]) {
   await vi.waitFor(async () => {
     const { code, stdout } = await run(...args);
     for (const pattern of patterns) expect(stdout).toMatch(pattern);
     expect(code).toBe(0);
-  }, RETRY);
+  }, WAIT);
 }
 
 const including = (fields: object) =>
@@ -72,7 +72,7 @@ test('status shows a healthy cluster, and its route returns the same', async () 
     rebootLock: { state: 'free' },
   };
   await waitForStatus(healthy);
-  await expect.poll(() => fetchJson('status'), RETRY).toMatchObject(healthy);
+  await expect.poll(() => fetchJson('status'), WAIT).toMatchObject(healthy);
   await expectText(
     ['status'],
     /^Quorum: +quorate, 3 of 3 votes, 2 needed$/m,
@@ -120,7 +120,7 @@ test('after a node has lost power, status names it, and history has the downtime
       }),
     );
     expect((await fetchJson('history?since=1h')).incidents).toEqual(history.incidents);
-  }, RETRY);
+  }, WAIT);
   await expectText(['history'], /Still offline: node1$/m, /^ +web +at most \d+ /m);
 });
 
@@ -137,7 +137,7 @@ test('without quorum, status and check --json report that', async () => {
     const result = JSON.parse(stdout);
     expect([code, result]).toMatchObject([2, { status: 'CRITICAL', checks: noQuorum }]);
     expect(findSchemaViolations('Check result', result)).toEqual([]);
-  }, RETRY);
+  }, WAIT);
 });
 
 test('without the exporter, status reads the cluster itself, and history fails', async () => {

@@ -3,6 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The files of the gate that run for minutes. */
 const LONG_FILES = [
+  resolve('test/helpers/pacemaker-status.slow.test.ts'),
   resolve('test/reboot-oracle/compare.tools.test.ts'),
   resolve('test/dashboards/time-ranges.tools.test.ts'),
   resolve('test/alert-timelines/timelines.tools.test.ts'),

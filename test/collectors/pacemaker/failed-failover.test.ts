@@ -39,14 +39,14 @@ const PING_RULE: Edit = [
 const OPT_IN: Edit = ['symmetric-cluster="true"', 'symmetric-cluster="false"'];
 
 const END_STANDBY = 'crm_standby --node node1 --delete';
-const RETRY =
+const WAIT =
   'crm_resource --ban --resource db --node node2 && crm_resource --cleanup --resource vip';
 
 test.each<[string, Edit[], string]>([
   ['a failed start', [exitCode(1)], END_STANDBY],
   ['a missing program', [exitCode(5), NO_FAIL_COUNT, cause('standby')], END_STANDBY],
-  ['a fatal error', [], `${END_STANDBY} && ${RETRY}`],
-  ['a fatal error, when the standby has ended', [NO_STANDBY], RETRY],
+  ['a fatal error', [], `${END_STANDBY} && ${WAIT}`],
+  ['a fatal error, when the standby has ended', [NO_STANDBY], WAIT],
   [
     'a standby that has removed pingd',
     [exitCode(1), PING_RULE, ban('ping', 'node1')],
