@@ -14,6 +14,10 @@ const LONG_FILES = [
   resolve('test/reboot/blockers.system.test.ts'),
   resolve('test/history/failover.system.test.ts'),
   resolve('test/monitor/situations.system.test.ts'),
+  resolve('test/e2e/notification-routes.system.test.ts'),
+  resolve('test/collectors/config/config-reload.system.test.ts'),
+  resolve('test/collectors/config/config-drift.system.test.ts'),
+  resolve('test/corosync/loss-counter.system.test.ts'),
 ];
 
 const isLong = ({ moduleId }: TestSpecification): boolean =>

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
+import { allowForDelay } from '../../lab/processes.ts';
 
 let lab: Lab;
 let exporters: Exporter[];
@@ -31,8 +32,9 @@ async function restart(nodeid: number): Promise<void> {
 test('a node that is the only one to load a new corosync.conf says what it has changed', async () => {
   expect(await readPage(1)).not.toContain('unapplied changes');
   for (const node of lab.nodes) node.configure(changePorts);
+  // Unless Corosync changes, an exporter reads the file once a minute.
   await expect
-    .poll(() => readPage(1))
+    .poll(() => readPage(1), { timeout: allowForDelay(60) })
     .toContain('corosync.conf on node1 has unapplied changes (also node2 and node3)');
   await restart(1);
   await lab.waitForMembership(2, [2, 3]);
