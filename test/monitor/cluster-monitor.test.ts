@@ -377,8 +377,9 @@ test('reading a frozen Corosync does not leak memory', { tags: 'slow' }, async (
     return process.memoryUsage().heapUsed;
   };
   corosync.condition = 'frozen';
-  const before = await heapAfter(100);
-  expect((await heapAfter(1_000)) - before).toBeLessThan(800_000);
+  // The heap grows during the first thousand reads, while V8 compiles the code.
+  const before = await heapAfter(1_000);
+  expect((await heapAfter(1_000)) - before).toBeLessThan(400_000);
 });
 
 test('events queued before Corosync died are handled when a read notices the failure first', async () => {
