@@ -431,6 +431,8 @@ test('reports a hanging SBD device and a lost one as down', async () => {
 test('does not rewrite an empty status.xml while Pacemaker is stopped', async () => {
   controller.kill();
   await stopHelper();
+  // Like the real one without Pacemaker, crm_mon now has nothing to report.
+  rmSync(join(tempDir, 'status.xml'));
   const file = join(outputDirectory, 'status.xml');
   writeFileSync(file, '');
   utimesSync(file, 1, 1);
