@@ -10,8 +10,11 @@ import { currentBuild } from './releases.ts';
 /** A new cluster waits for dc-deadtime, 20 s by default, before it elects its controller. */
 const START_TIMEOUT_MS = allowForDelay(20);
 
-/** Before it simulates, the helper waits up to a minute for the cluster to settle. */
-export const PREDICTION_TIMEOUT_MS: number = allowForDelay(60);
+/**
+ * After a node has joined or left, as in every new cluster, the helper postpones the simulation of
+ * a reboot for two minutes. It notices their end up to ten seconds later.
+ */
+export const PREDICTION_TIMEOUT_MS: number = allowForDelay(130);
 
 /** Starts Pacemaker on all nodes, with the group `web`, which prefers node1, and a clone. */
 export async function startPacemakerWithResources(lab: Lab): Promise<Pacemaker[]> {
