@@ -219,7 +219,7 @@ export class CorosyncConfigReader {
 
 /**
  * The cmap keys that announce a reload, and the values that Corosync changes by itself. A
- * tracker of a prefix can crash Corosync: see docs/design/corosync-ipc.md.
+ * tracker of a prefix can crash Corosync: see docs/development/design/corosync-ipc.md.
  */
 const TRACKED_KEYS = [
   'config.reload_in_progress',

@@ -10,7 +10,7 @@ interface Identity {
 
 /**
  * Decides when a node ID stops standing for a machine: when it leaves the nodelist, or gets
- * another name or address. See docs/design/event-history.md.
+ * another name or address. See docs/development/design/event-history.md.
  */
 export class FormerNodeDetector {
   readonly #identities: Map<number, Identity>;

@@ -1,5 +1,5 @@
 // Carries a message of any size in CPG messages that each fit into one datagram.
-// docs/formats/peer-messages.md describes the pieces.
+// docs/development/formats/peer-messages.md describes the pieces.
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { parseJsonObject } from '../util/validate.ts';

@@ -1,4 +1,4 @@
-// The lines of the history file. docs/formats/history-file.md specifies the format.
+// The lines of the history file. docs/development/formats/history-file.md specifies the format.
 
 import { type ClusterEvent, createGeneralEvictionNote } from '../model/event.ts';
 import { isClusterEvent, isKnownEventKind } from '../model/event-validation.ts';

@@ -1,4 +1,4 @@
-// The key `links` of a peer report. docs/formats/peer-messages.md describes it.
+// The key `links` of a peer report. docs/development/formats/peer-messages.md describes it.
 
 import type { LinkQualityPeerReport } from '../model/link-quality.ts';
 import { isBoolean, isListOf, type Validator } from '../util/validate.ts';

@@ -1,4 +1,4 @@
-// The saved state of the reboot lock. docs/formats/reboot-lock-file.md describes it.
+// The saved state of the reboot lock. docs/development/formats/reboot-lock-file.md describes it.
 
 import { parseJsonObject } from '../util/validate.ts';
 import {

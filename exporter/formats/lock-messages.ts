@@ -1,4 +1,5 @@
-// The messages in the CPG group of the reboot lock. docs/formats/peer-messages.md describes them.
+// The messages in the CPG group of the reboot lock.
+// docs/development/formats/peer-messages.md describes them.
 
 import type { RebootVerdict } from '../model/reboot.ts';
 import { parseJsonObject } from '../util/validate.ts';

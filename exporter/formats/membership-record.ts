@@ -1,5 +1,5 @@
 // Serializes membership records. The history file and peer messages share this format: see
-// docs/formats/history-file.md.
+// docs/development/formats/history-file.md.
 
 import type {
   MembershipRecord,

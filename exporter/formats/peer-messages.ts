@@ -1,4 +1,5 @@
-// The messages in the CPG group of the peer reports. docs/formats/peer-messages.md describes them.
+// The messages in the CPG group of the peer reports.
+// docs/development/formats/peer-messages.md describes them.
 
 import { createHash } from 'node:crypto';
 import { isClusterEvent } from '../model/event-validation.ts';

@@ -1,5 +1,5 @@
 // An exporter's verdict on a reboot, as it is sent to the exporter that has asked.
-// docs/formats/peer-messages.md describes the keys.
+// docs/development/formats/peer-messages.md describes the keys.
 
 import {
   type InterruptedService,

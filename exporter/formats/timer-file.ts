@@ -1,4 +1,4 @@
-// The file with the alert timers. docs/formats/alert-timers.md describes it.
+// The file with the alert timers. docs/development/formats/alert-timers.md describes it.
 
 import { getProblemKey, type Problem } from '../model/problem.ts';
 import { isString } from '../util/validate.ts';

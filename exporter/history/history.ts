@@ -48,7 +48,7 @@ export interface EventHistoryOptions {
 
 /**
  * The cluster's event history, built from this exporter's observations and those of its
- * peers. See docs/design/event-history.md.
+ * peers. See docs/development/design/event-history.md.
  */
 export class EventHistory {
   /** Looks up the name of a node. */

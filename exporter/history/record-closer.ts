@@ -40,7 +40,7 @@ export interface ClosableHistory {
 /**
  * Closes membership records: stores the events that follow from them, and deletes the records, so
  * that a machine is not confused with an earlier one that had its node ID. "Closing records" in
- * docs/design/event-history.md lists the occasions.
+ * docs/development/design/event-history.md lists the occasions.
  */
 export class RecordCloser {
   readonly #store: HistoryStore;

@@ -68,7 +68,7 @@ export interface PeerMessageSenderOptions {
  * Decides what this exporter sends about its node, and when: the report when it changes, and
  * the bulk data (history, a large failover prediction) once, on a calm network. Only one
  * datagram is under way at a time, and it counts as sent when Corosync has delivered it here.
- * See docs/design/peer-exchange.md.
+ * See docs/development/design/peer-exchange.md.
  */
 export class PeerMessageSender {
   readonly #options: PeerMessageSenderOptions;

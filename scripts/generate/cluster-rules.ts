@@ -25,7 +25,8 @@ import {
 } from './target-rules.ts';
 
 // The alerts that no exporter can raise alone, because only Prometheus sees all nodes.
-// docs/design/alert-evaluation.md explains the design, and test/alert-timelines tests it.
+// docs/development/design/alert-evaluation.md explains the design, and test/alert-timelines
+// tests it.
 //
 // A series that has ended while Prometheus was restarting stays visible for five minutes. So a
 // series that an exporter can omit is read as its last value in a range, and the two that are

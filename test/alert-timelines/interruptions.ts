@@ -1,5 +1,5 @@
 // The oracle's judgement on CorosyncQuorumInterrupted. Its exceptions are the limits that
-// docs/design/alert-evaluation.md states. All times are in seconds.
+// docs/development/design/alert-evaluation.md states. All times are in seconds.
 import {
   type AlertPeriod,
   before,

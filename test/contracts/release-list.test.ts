@@ -9,7 +9,8 @@ import {
   RELEASE_COMMITS,
 } from '../support/releases.ts';
 
-// The compatibility tests cover only the releases that are recorded. See docs/releasing.md.
+// The compatibility tests cover only the releases that are recorded. See
+// docs/development/releasing.md.
 
 const readReleasedFile = (release: PastRelease, path: string): string =>
   execFileSync('git', ['show', `${RELEASE_COMMITS[release]}:${path}`], {

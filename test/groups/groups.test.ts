@@ -10,8 +10,8 @@ test('every soak group has a script or a tagged test', () => {
   expect(empty).toEqual([]);
 });
 
-test('docs/testing.md says when to run each soak group', () => {
-  const manual = readFileSync('docs/testing.md', 'utf8');
+test('docs/development/testing.md says when to run each soak group', () => {
+  const manual = readFileSync('docs/development/testing.md', 'utf8');
   const [, section = ''] = manual.split('### Which group to run');
   expect(SOAK_GROUPS.filter(({ name }) => !section.includes(`\`${name}\``))).toEqual(
     [],

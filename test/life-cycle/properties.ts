@@ -1,4 +1,4 @@
-// The properties of docs/design/event-history.md, checked against what was really done.
+// The properties of docs/development/design/event-history.md, checked against what was really done.
 import type { HistoryJsonV1 } from '../../exporter/http/api/history-v1.ts';
 import { readDepartures } from '../history/lab-history.ts';
 import type { Exporter } from '../lab/exporter.ts';

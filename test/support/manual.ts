@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 
 /** The names under which the exporter serves the pages of the manual. */
 export const SERVED_DOCS = globSync('**/*.md', { cwd: 'docs' }).map((file) =>
-  file.replace('.md', '').replace('/', '-').toLowerCase(),
+  file.replace('.md', '').replaceAll('/', '-').toLowerCase(),
 );
 
 /** Returns the text below a heading of the runbooks or of the alert reference. */

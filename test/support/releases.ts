@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 
 /**
  * The commit of each release that can be upgraded node by node, the oldest first. The compatibility tests derive their lists
- * from this table. docs/releasing.md describes how to add a release.
+ * from this table. docs/development/releasing.md describes how to add a release.
  */
 export const RELEASE_COMMITS = {
   '2.0.0': '774b484c',

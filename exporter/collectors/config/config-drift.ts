@@ -23,7 +23,7 @@ const MAX_REPORTED_KEYS = 32;
 /**
  * Lists the corosync.conf keys, without their sections, whose values in effect would change
  * if Corosync restarted. If `fileText` is undefined, it finds only the keys that a reload has
- * copied into cmap without applying them. See docs/design/config-drift.md.
+ * copied into cmap without applying them. See docs/development/design/config-drift.md.
  */
 export function findUnappliedConfigKeys(
   fileText: string | undefined,

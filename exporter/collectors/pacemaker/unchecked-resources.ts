@@ -11,7 +11,7 @@ import type { CorosyncStateWithPacemaker, PacemakerResource } from './state.ts';
 
 /**
  * Refuses a node with a resource that needs a reboot check, unless the command answers for that
- * resource. See docs/design/reboot-checks.md.
+ * resource. See docs/development/design/reboot-checks.md.
  */
 export function judgeUncheckedResources(
   { pacemaker, localId }: CorosyncStateWithPacemaker,

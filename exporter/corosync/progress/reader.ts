@@ -30,7 +30,7 @@ export type ProgressSnapshot = Pick<
 
 /**
  * Learns from Corosync's announcements whether it blocks its clients, and for how long it has.
- * See docs/design/blocked-time.md.
+ * See docs/development/design/blocked-time.md.
  */
 export class TotemProgressReader {
   readonly #session: CorosyncSession;

@@ -6,7 +6,7 @@ import type { ExporterRebootBlocker, ExporterRebootQuestion } from '../question.
 
 /**
  * Refuses a reboot unless Ceph has agreed. An exporter on a node without Ceph daemons never
- * refuses. See docs/design/ceph.md.
+ * refuses. See docs/development/design/ceph.md.
  */
 export const cephBlocker: ExporterRebootBlocker = {
   subject: 'Ceph',

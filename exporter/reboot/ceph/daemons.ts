@@ -17,7 +17,7 @@ const ADMIN_SOCKET = /\/[^/.\n]+-([a-z]+)\.(\w[\w.-]*)\.asok$/gm;
 
 /**
  * Lists the Ceph daemons that run on this node. It needs no privileges, and throws if the
- * kernel's socket table cannot be read. See docs/design/ceph.md.
+ * kernel's socket table cannot be read. See docs/development/design/ceph.md.
  */
 export function listLocalCephDaemons(): CephDaemon[] {
   // The kernel returns the table in pages, and can skip a line if a socket closes meanwhile.

@@ -36,7 +36,7 @@ export interface CephQueryOptions {
 /**
  * Asks Ceph whether all Ceph daemons on this node can stop, with read-only commands. This
  * needs Ceph's admin key, and therefore root. Any failure is a refusal. Resolves to
- * undefined if the node runs no Ceph daemon. See docs/design/ceph.md.
+ * undefined if the node runs no Ceph daemon. See docs/development/design/ceph.md.
  */
 export async function askCephIfLocalDaemonsCanStop({
   listDaemons = listLocalCephDaemons,

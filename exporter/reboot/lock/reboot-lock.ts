@@ -94,7 +94,7 @@ export interface RebootLockOptions {
  * A cluster-wide lock that lets one node reboot at a time. Corosync delivers the requests in
  * the same order everywhere, so all exporters agree on the holder. The lock is granted if
  * every exporter approves. Its state is saved, and sent to each exporter that joins the CPG
- * group. See docs/design/reboot-lock.md.
+ * group. See docs/development/design/reboot-lock.md.
  */
 export class RebootLock {
   readonly #options: RebootLockOptions;

@@ -26,7 +26,7 @@ export interface RebootLockStore {
 
 /**
  * Keeps the state of the reboot lock in the file `reboot-lock`, which
- * docs/formats/reboot-lock-file.md describes.
+ * docs/development/formats/reboot-lock-file.md describes.
  */
 export class RebootLockFileStore implements RebootLockStore {
   approvedUntil: number | undefined;

@@ -15,7 +15,7 @@ import { runCheck } from './run.ts';
 /**
  * Asks the exporter, and runs the checks if nothing else refuses. The lock is requested only
  * after they have passed. The exporter learns which resources have a check, but never what a
- * check has said. See docs/design/reboot-checks.md.
+ * check has said. See docs/development/design/reboot-checks.md.
  */
 export async function askWithChecks(
   request: RebootRequest,

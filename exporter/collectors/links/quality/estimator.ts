@@ -43,7 +43,7 @@ const LATENCY_TRUNCATION_SECONDS = 1e-6;
 
 /**
  * Estimates the recent latency, packet loss and MTU of one link from successive readings of
- * knet's counters. docs/design/link-quality.md explains the method.
+ * knet's counters. docs/development/design/link-quality.md explains the method.
  */
 export class LinkQualityEstimator {
   #previous: KnetLinkCounterReading | undefined;
