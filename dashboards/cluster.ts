@@ -1,5 +1,5 @@
-import * as checks from '../exporter/collectors/links/checks.ts';
-import { CorosyncNodeWithoutQuorum } from '../exporter/corosync/checks.ts';
+import { CorosyncNodeWithoutQuorum } from '../exporter/collectors/corosync/checks.ts';
+import * as checks from '../exporter/collectors/corosync/links/checks.ts';
 import { DOCS_URL } from '../exporter/util/version.ts';
 import { nest } from '../scripts/generate/rule.ts';
 import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';

@@ -1,4 +1,3 @@
-import type { CheckInputReaders } from '../corosync/check-inputs.ts';
 import type { CorosyncDetailReaderFactory } from '../corosync/detail-reader.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { CheckDefinition } from '../model/check.ts';
@@ -13,6 +12,7 @@ import type {
   ResourceManagerEvent,
   ResourceManagerState,
 } from '../model/service.ts';
+import type { CheckInputReaders } from './check-inputs.ts';
 
 /**
  * Monitors one component of the cluster, such as Pacemaker or DRBD. Apart from its reader,

@@ -1,8 +1,8 @@
-import type { CheckInputReaders } from '../corosync/check-inputs.ts';
 import { type CheckInput, NOT_APPLICABLE } from '../model/check-finder.ts';
 import { type ComponentReading, isDaemonResponding } from '../model/component.ts';
 import type { Problem } from '../model/problem.ts';
 import { memoizeByIdentityAndDeepEquality } from '../util/memoize.ts';
+import type { CheckInputReaders } from './check-inputs.ts';
 
 /**
  * The inputs of checks that follow from a component's reading. None is applicable if the

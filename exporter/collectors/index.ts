@@ -3,7 +3,7 @@ import type {
   ComponentStatusReader,
   ComponentStatusReaderOptions,
 } from './collector.ts';
-import { corosyncCollector } from './corosync.ts';
+import { corosyncCollector } from './corosync/collector.ts';
 import { createDisabledReader } from './disabled-reader.ts';
 import { drbdCollector } from './drbd/collector.ts';
 import type { CorosyncStateWithDrbd } from './drbd/state.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
+import type { PacemakerStatusReader } from '../collectors/pacemaker/reading/reader.ts';
 import { TICK_MS, TOKEN_AGE_KEY } from '../corosync/progress/announcements.ts';
 import { KNET_STATS_KEY } from '../corosync/transport.ts';
 import {

@@ -1,8 +1,8 @@
 import type {
   PacemakerSettingsReport,
   PacemakerStatusFileReader,
-} from '../collectors/pacemaker/helper-client.ts';
-import { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
+} from '../collectors/pacemaker/reading/helper-client.ts';
+import { PacemakerStatusReader } from '../collectors/pacemaker/reading/reader.ts';
 
 /** What pacemaker-status reports on a node that does not run sbd. */
 export const WITHOUT_SBD: PacemakerSettingsReport = {

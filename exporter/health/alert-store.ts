@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { CorosyncNetworkTrouble } from '../collectors/links/checks.ts';
-import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/links/quality/estimator.ts';
+import { CorosyncNetworkTrouble } from '../collectors/corosync/links/checks.ts';
+import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/corosync/links/quality/estimator.ts';
 import {
   type ProblemWithDuration,
   parseAlertTimerFile,

@@ -1,5 +1,5 @@
+import type { CheckInputReaders, CheckInputs } from '../collectors/check-inputs.ts';
 import { collectors } from '../collectors/index.ts';
-import type { CheckInputReaders, CheckInputs } from '../corosync/check-inputs.ts';
 import type { CheckInput } from '../model/check-finder.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { allChecks } from './catalog.ts';

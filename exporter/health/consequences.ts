@@ -1,12 +1,8 @@
-import { CorosyncDown, CorosyncNodeMissing } from '../corosync/checks.ts';
+import { findLastExitTime } from '../collectors/corosync/checks/local-stops.ts';
+import { CorosyncDown, CorosyncNodeMissing } from '../collectors/corosync/checks.ts';
 import type { OfflineNode } from '../corosync/offline-node.ts';
-import {
-  findOpenAbsence,
-  isFailedStart,
-  isStopLoop,
-} from '../corosync/problems/departures.ts';
-import { findLastExitTime } from '../corosync/problems/local-stops.ts';
 import { type Absence, explainAbsence } from '../model/absence.ts';
+import { findOpenAbsence, isFailedStart, isStopLoop } from '../model/absence-lookup.ts';
 import { type Problem, SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import type { ClusterSnapshot } from './state.ts';

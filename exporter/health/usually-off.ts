@@ -1,10 +1,10 @@
+import { listLastFailures } from '../collectors/corosync/checks/last-failures.ts';
 import {
   CorosyncNodeMissing,
   CorosyncNodeVanished,
   CorosyncSplitBrainRisk,
-} from '../corosync/checks.ts';
-import { findOpenAbsence } from '../corosync/problems/departures.ts';
-import { listLastFailures } from '../corosync/problems/last-failures.ts';
+} from '../collectors/corosync/checks.ts';
+import { findOpenAbsence } from '../model/absence-lookup.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import { HOUR_SECONDS } from '../util/time.ts';
 import { applyAlertDelayOverrides } from './overrides.ts';

@@ -1,5 +1,5 @@
-import { findRejoinTime } from '../corosync/problems/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
+import { findRejoinTime } from '../model/absence-lookup.ts';
 import {
   type ClusterEvent,
   getAbsence,

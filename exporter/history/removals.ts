@@ -1,7 +1,7 @@
 // Dates the removal of a machine, and corrects the derived events until the records about that
 // machine are closed. See "Reused node IDs" in docs/development/design/event-history.md.
 
-import { findRejoinTime } from '../corosync/problems/departures.ts';
+import { findRejoinTime } from '../model/absence-lookup.ts';
 import {
   type ClusterEvent,
   getAbsence,

@@ -4,10 +4,10 @@ import {
   findPendingQdeviceAndDrbdChanges,
   readChangeTime,
   readFileId,
-} from '../collectors/config/changed-files.ts';
-import { createConfigFileReaders } from '../collectors/config/config-file.ts';
-import { listKernelDlmLockspaces } from '../collectors/cpg/dlm-lockspaces.ts';
-import { realKernelNetworkFiles } from '../collectors/links/local-addresses.ts';
+} from '../collectors/corosync/config/changed-files.ts';
+import { createConfigFileReaders } from '../collectors/corosync/config/config-file.ts';
+import { listKernelDlmLockspaces } from '../collectors/corosync/cpg/dlm-lockspaces.ts';
+import { realKernelNetworkFiles } from '../collectors/corosync/links/local-addresses.ts';
 import type { CorosyncClient } from '../corosync/client.ts';
 import { isStateDirWritable } from '../corosync/state-dir.ts';
 import { listUdpSockets } from '../corosync/udp-sockets.ts';

@@ -1,16 +1,16 @@
 import { hostname, uptime } from 'node:os';
 import { dirname, join } from 'node:path';
-import { readChangeTime } from '../collectors/config/changed-files.ts';
-import { readConfigFile } from '../collectors/config/config-file.ts';
-import { parseCorosyncConf } from '../collectors/config/config-parser.ts';
+import { COROSYNC_CONF_PATH } from '../collectors/corosync/checks/commands.ts';
+import { readChangeTime } from '../collectors/corosync/config/changed-files.ts';
+import { readConfigFile } from '../collectors/corosync/config/config-file.ts';
+import { parseCorosyncConf } from '../collectors/corosync/config/config-parser.ts';
 import {
   hasLocalAddress,
   realKernelNetworkFiles,
-} from '../collectors/links/local-addresses.ts';
+} from '../collectors/corosync/links/local-addresses.ts';
 import type { ConfiguredNode } from '../corosync/config.ts';
 import { parseNodelist } from '../corosync/nodelist.ts';
 import type { OfflineNode, OfflineNodeReader } from '../corosync/offline-node.ts';
-import { COROSYNC_CONF_PATH } from '../corosync/problems/commands.ts';
 import { bootId } from '../history/clocks/clock.ts';
 import type { MembershipRecord } from '../model/membership-record.ts';
 import { TIMED_OUT, withDeadline } from '../util/deadline.ts';

@@ -2,13 +2,13 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { parseCorosyncConf } from '../collectors/config/config-parser.ts';
-import { ConfigPathFinder } from '../collectors/config/config-path.ts';
+import { COROSYNC_CONF_PATH } from '../collectors/corosync/checks/commands.ts';
+import { parseCorosyncConf } from '../collectors/corosync/config/config-parser.ts';
+import { ConfigPathFinder } from '../collectors/corosync/config/config-path.ts';
 import {
   describeQuorumConflict,
   findQuorumConflict,
-} from '../collectors/config/quorum-conflicts.ts';
-import { COROSYNC_CONF_PATH } from '../corosync/problems/commands.ts';
+} from '../collectors/corosync/config/quorum-conflicts.ts';
 import type { CorosyncTestResult } from '../model/reboot.ts';
 import { truncate } from '../util/text.ts';
 

@@ -1,5 +1,5 @@
+import { CorosyncOneVoteFromQuorumLoss } from '../collectors/corosync/checks.ts';
 import { collectors } from '../collectors/index.ts';
-import { CorosyncOneVoteFromQuorumLoss } from '../corosync/checks.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { countVotesWithoutNode, lacksQdeviceVote } from '../corosync/votequorum.ts';
 import type { ClusterState } from '../health/state.ts';

@@ -1,5 +1,5 @@
-import { CorosyncNetworkTrouble } from '../collectors/links/checks.ts';
-import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/links/quality/estimator.ts';
+import { CorosyncNetworkTrouble } from '../collectors/corosync/links/checks.ts';
+import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/corosync/links/quality/estimator.ts';
 import { SAFE } from '../model/reboot.ts';
 import type { ExporterRebootBlocker } from './question.ts';
 

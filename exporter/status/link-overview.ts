@@ -1,17 +1,17 @@
-import type { NodePairLinkStatus } from '../collectors/links/links.ts';
+import type { NodePairLinkStatus } from '../collectors/corosync/links/links.ts';
 import {
   describeLinkQualityFault,
   formatRoundTripAsMilliseconds,
-} from '../collectors/links/quality/describe.ts';
+} from '../collectors/corosync/links/quality/describe.ts';
 import {
   type LinkFaultLocation,
   locateLinkFault,
-} from '../collectors/links/quality/fault-location.ts';
+} from '../collectors/corosync/links/quality/fault-location.ts';
 import type {
   DegradedNodePairLink,
   LinkQualityFault,
   LinkQualityFaultKind,
-} from '../collectors/links/quality/faults.ts';
+} from '../collectors/corosync/links/quality/faults.ts';
 import { listConfiguredNodes } from '../corosync/config.ts';
 import type { ClusterState } from '../health/state.ts';
 import { formatList } from '../util/text.ts';

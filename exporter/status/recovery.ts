@@ -1,4 +1,4 @@
-import { CorosyncNodeVanished } from '../corosync/checks.ts';
+import { CorosyncNodeVanished } from '../collectors/corosync/checks.ts';
 import { findReportedAbsence, reportsAbsentNode } from '../health/consequences.ts';
 import type { ClusterState } from '../health/state.ts';
 import { explainAbsence } from '../model/absence.ts';

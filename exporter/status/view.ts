@@ -1,12 +1,12 @@
 import {
   listNodePairLinks,
   type NodePairLinkStatus,
-} from '../collectors/links/links.ts';
+} from '../collectors/corosync/links/links.ts';
 import {
   type LinkQualityFault,
   listLinkQualityFaults,
-} from '../collectors/links/quality/faults.ts';
-import { findSingleLinkHint } from '../collectors/links/quality/single-link-hint.ts';
+} from '../collectors/corosync/links/quality/faults.ts';
+import { findSingleLinkHint } from '../collectors/corosync/links/quality/single-link-hint.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Problem } from '../model/problem.ts';
 import { type LinkOverview, listLinkOverviews } from './link-overview.ts';

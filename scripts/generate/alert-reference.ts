@@ -28,7 +28,9 @@ const TITLES: Readonly<Record<string, string>> = {
 
 /** Where a component keeps its reference.md files, if not in `collectors/<name>`. */
 const DIRECTORIES: Readonly<Record<string, readonly string[]>> = {
-  corosync: ['corosync', 'collectors/links', 'collectors/cpg', 'collectors/config'],
+  corosync: ['', '/links', '/cpg', '/config'].map(
+    (part) => `collectors/corosync${part}`,
+  ),
   exporter: ['health'],
 };
 

@@ -1,7 +1,7 @@
 import {
   CorosyncDown,
   CorosyncNodeWithoutQuorum,
-} from '../../exporter/corosync/checks.ts';
+} from '../../exporter/collectors/corosync/checks.ts';
 import {
   type CauseTemplates,
   type CheckInfoSelector,

@@ -1,7 +1,7 @@
 import {
   CorosyncNodeWithoutQuorum,
   CorosyncSyncStuck,
-} from '../../exporter/corosync/checks.ts';
+} from '../../exporter/collectors/corosync/checks.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import {

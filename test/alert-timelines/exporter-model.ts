@@ -2,7 +2,7 @@ import {
   CorosyncNodeMissing,
   CorosyncNodeVanished,
   CorosyncNodeWithoutQuorum,
-} from '../../exporter/corosync/checks.ts';
+} from '../../exporter/collectors/corosync/checks.ts';
 import type { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';

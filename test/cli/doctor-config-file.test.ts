@@ -2,7 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { explainUnknownConfigFile } from '../../exporter/cli/doctor/config-file.ts';
-import { ConfigPathFinder } from '../../exporter/collectors/config/config-path.ts';
+import { ConfigPathFinder } from '../../exporter/collectors/corosync/config/config-path.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 afterEach(() => vi.restoreAllMocks());

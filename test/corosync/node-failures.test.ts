@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest';
-import { suggestCommandForAbsence } from '../../exporter/corosync/problems/departures.ts';
 import type { NodeJoinLeaveStats } from '../../exporter/corosync/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
+import { suggestCommandForAbsence } from '../../exporter/model/absence-lookup.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,

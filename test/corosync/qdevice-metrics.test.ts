@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { votequorumMetrics } from '../../exporter/corosync/metrics/votequorum.ts';
+import { votequorumMetrics } from '../../exporter/collectors/corosync/metrics/votequorum.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import { buildCluster } from '../support/states.ts';
 

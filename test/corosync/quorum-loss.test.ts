@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
+import { corosyncCollector } from '../../exporter/collectors/corosync/collector.ts';
 import type { PacemakerState } from '../../exporter/collectors/pacemaker/state.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';

@@ -1,4 +1,4 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../exporter/corosync/inhibitors.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../exporter/collectors/inhibitors.ts';
 import type { DatabaseCluster, Instance } from './cluster.ts';
 
 /** For how long a state must have lasted before the exporters are judged by it. */

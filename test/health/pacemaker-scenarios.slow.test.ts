@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reading/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import type { CheckInputs } from '../../exporter/corosync/check-inputs.ts';
+import type { CheckInputs } from '../../exporter/collectors/check-inputs.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
 import {
   type CheckDefinition,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
 import { parseSimulatedObstacles } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
-import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reading/reader.ts';
 import { WITHOUT_SBD } from '../../exporter/demo/simulated-pacemaker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { currentBuild } from '../lab/releases.ts';

@@ -13,11 +13,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { parseXml } from '../../exporter/collectors/pacemaker/parse/xml.ts';
 import {
   createStatusFileReader,
   requestPacemakerStatusRefresh,
-} from '../../exporter/collectors/pacemaker/helper-client.ts';
-import { parseXml } from '../../exporter/collectors/pacemaker/parse/xml.ts';
+} from '../../exporter/collectors/pacemaker/reading/helper-client.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // A busy machine can be slow, and a test that times out would leave processes behind.

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { summarizePacemakerServicesAndNodes } from '../../exporter/collectors/pacemaker/services.ts';
+import { summarizePacemakerServicesAndNodes } from '../../exporter/collectors/pacemaker/services/services.ts';
 import type { PacemakerResource } from '../../exporter/collectors/pacemaker/state.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { describeAbsence } from '../../exporter/corosync/problems/departures.ts';
-import { listLastFailures } from '../../exporter/corosync/problems/last-failures.ts';
+import { listLastFailures } from '../../exporter/collectors/corosync/checks/last-failures.ts';
 import { addEvidenceToDepartures } from '../../exporter/history/explaining/absence-evidence.ts';
 import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { AbsenceEvidence } from '../../exporter/model/absence.ts';
+import { describeAbsence } from '../../exporter/model/absence-lookup.ts';
 import {
   type ClusterEvent,
   getAbsence,

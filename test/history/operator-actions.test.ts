@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { StatusChangeDetector } from '../../exporter/collectors/pacemaker/reading/status-changes.ts';
 import type {
   PacemakerNode,
   PacemakerState,
 } from '../../exporter/collectors/pacemaker/state.ts';
-import { StatusChangeDetector } from '../../exporter/collectors/pacemaker/status-changes.ts';
 import { listStatusChanges as listProxmoxChanges } from '../../exporter/collectors/proxmox/events.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { summarizePacemakerServicesAndNodes } from '../../exporter/collectors/pacemaker/services.ts';
+import { summarizePacemakerServicesAndNodes } from '../../exporter/collectors/pacemaker/services/services.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { ServiceDowntimeCalculator } from '../../exporter/history/incidents/downtime.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';

@@ -3,8 +3,8 @@ import type { uptime } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { vi } from 'vitest';
-import type { StatusFileWithLiveness } from '../../exporter/collectors/pacemaker/helper-client.ts';
-import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import type { StatusFileWithLiveness } from '../../exporter/collectors/pacemaker/reading/helper-client.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reading/reader.ts';
 import {
   buildDemoNodeCmapKeys,
   setSimulatedLinkState,

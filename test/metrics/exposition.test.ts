@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reading/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { simulatePacemakerStatusFiles } from '../../exporter/demo/simulated-pacemaker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';

@@ -2,7 +2,7 @@
 // nodes, and each output line has the answers for all nodes. Only Corosync is simulated.
 
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
-import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reading/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { WITHOUT_SBD } from '../../exporter/demo/simulated-pacemaker.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';

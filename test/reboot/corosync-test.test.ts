@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { ConfigPathFinder } from '../../exporter/collectors/config/config-path.ts';
+import { ConfigPathFinder } from '../../exporter/collectors/corosync/config/config-path.ts';
 import { testCorosyncFiles } from '../../exporter/reboot/corosync-test.ts';
 import { tempDir } from '../support/temp-dir.ts';
 

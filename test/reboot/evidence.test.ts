@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
+import { corosyncCollector } from '../../exporter/collectors/corosync/collector.ts';
 import { decideReboot } from '../support/reboot.ts';
 import { cluster, corosync, read, whileTimePasses } from '../support/simulation.ts';
 import { buildCluster } from '../support/states.ts';

@@ -1,4 +1,4 @@
-import { listNodePairLinks } from '../../collectors/links/links.ts';
+import { listNodePairLinks } from '../../collectors/corosync/links/links.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Problem } from '../../model/problem.ts';
 import { blocksReboot } from '../../reboot/failing-checks.ts';

@@ -1,5 +1,5 @@
 import { access, constants, stat } from 'node:fs/promises';
-import { ConfigPathFinder } from '../../collectors/config/config-path.ts';
+import { ConfigPathFinder } from '../../collectors/corosync/config/config-path.ts';
 import { sh } from '../../util/shell.ts';
 import type { DoctorTestResult } from './findings.ts';
 

@@ -3,20 +3,20 @@ import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import { CorosyncExporterHelperMissing } from '../common-checks.ts';
 import { explainMissingStatusHelper } from '../helper-problems.ts';
-import type { DrbdCheckInputs } from './check-inputs.ts';
-import { findNextKernelProblems, reportModuleFault } from './module-problems.ts';
+import type { DrbdCheckInputs } from './checks/inputs.ts';
+import { findNextKernelProblems, reportModuleFault } from './checks/module.ts';
 import {
   findMismatchedReplicas,
   findOldReplicas,
   findSplitBrains,
-} from './replica-problems.ts';
+} from './checks/replicas.ts';
 import {
   findBlockedPrimaries,
   findBlockedSecondaries,
   findQuorumRisks,
   findSingleReplicas,
   findVolumesWithoutData,
-} from './resource-problems.ts';
+} from './checks/resources.ts';
 
 const HELPER_UNIT = 'corosync-exporter-drbd';
 

@@ -4,7 +4,7 @@ import { createReading, NOT_INSTALLED } from '../../model/component.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
-import { drbdCheckInputs } from './check-inputs.ts';
+import { drbdCheckInputs } from './checks/inputs.ts';
 import * as checks from './checks.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';

@@ -1,27 +1,27 @@
-import type { CheckInputReaders } from '../../corosync/check-inputs.ts';
 import {
   findNodesInGroup,
   PACEMAKER_CONTROLLER_GROUP,
 } from '../../corosync/cpg-groups.ts';
 import { type CheckInput, NOT_APPLICABLE } from '../../model/check-finder.ts';
+import type { CheckInputReaders } from '../check-inputs.ts';
 import {
   createComponentCheckInputs,
   deriveFromStatus,
   memoizeFinder,
 } from '../component-checks.ts';
-import {
-  assessServices,
-  listRemovedNodes,
-  type ServiceAssessment,
-} from './assessment.ts';
+import { findRebootRiskAndCloneProblems } from './checks/clones.ts';
+import { allowForExpiry } from './checks/expiry.ts';
 import type { DerivedInputs } from './checks/inputs.ts';
-import { allowForExpiry } from './problems/expiry.ts';
 import {
   createServiceBlocksRebootPredicate,
   findRebootProblems,
 } from './problems/reboot.ts';
 import { findServiceProblems } from './problems/services.ts';
-import { findRebootRiskAndCloneProblems } from './problems/simulated-risks.ts';
+import {
+  assessServices,
+  listRemovedNodes,
+  type ServiceAssessment,
+} from './services/assessment.ts';
 import type { CorosyncStateWithPacemaker } from './state.ts';
 
 const listServiceProblems = memoizeFinder(

@@ -1,21 +1,21 @@
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
-import { assessServices } from './assessment.ts';
 import { pacemakerCheckInputs } from './check-inputs.ts';
 import { PacemakerDown } from './checks/monitoring.ts';
 import { pacemakerChecks } from './checks.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
+import { listResourceAndParentIds } from './lookup.ts';
+import { pacemakerMetrics } from './metrics.ts';
+import { describeQuorumLossEffect } from './quorum-loss.ts';
 import {
   createSettingsReportReader,
   createStatusFileReader,
   requestPacemakerStatusRefresh,
-} from './helper-client.ts';
-import { listResourceAndParentIds } from './lookup.ts';
-import { pacemakerMetrics } from './metrics.ts';
-import { describeQuorumLossEffect } from './quorum-loss.ts';
-import { PacemakerStatusReader } from './reader.ts';
-import { pacemakerReboot } from './reboot-blocker.ts';
+} from './reading/helper-client.ts';
+import { PacemakerStatusReader } from './reading/reader.ts';
+import { pacemakerReboot } from './reboot/blocker.ts';
+import { assessServices } from './services/assessment.ts';
 import type { CorosyncStateWithPacemaker } from './state.ts';
 
 /** Monitors Pacemaker and SBD through the files of the helper pacemaker-status. */

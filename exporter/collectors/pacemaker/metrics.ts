@@ -5,10 +5,13 @@ import {
   memoizeByIdentityAndDeepEquality,
   memoizeByObjectIdentity,
 } from '../../util/memoize.ts';
-import { listResourcesOnNode } from './failover.ts';
-import { findFailoverRisk, type NodeFailoverPrediction } from './failover-status.ts';
 import { isNodeJoiningPacemaker } from './problems/nodes.ts';
 import { isResourceConfirmedDown, isResourceStarting } from './resource-status.ts';
+import { listResourcesOnNode } from './services/failover.ts';
+import {
+  findFailoverRisk,
+  type NodeFailoverPrediction,
+} from './services/failover-status.ts';
 import type {
   CorosyncStateWithPacemaker,
   PacemakerNode,

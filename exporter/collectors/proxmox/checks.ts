@@ -1,15 +1,19 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import { CorosyncExporterHelperMissing } from '../common-checks.ts';
 import { findMissingStatusHelper } from '../daemon.ts';
-import type { ProxmoxCheckInputs } from './check-inputs.ts';
-import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../inhibitors.ts';
 import {
   findGuestsNotRestartedAfterNodeFailure,
   findUnmanagedGuestsOnFailedNodes,
-} from './failed-node-guests.ts';
+} from './checks/failed-node-guests.ts';
+import type { ProxmoxCheckInputs } from './checks/inputs.ts';
+import {
+  checkFailureDetectionTime,
+  checkLacpRate,
+} from './checks/watchdog-conflicts.ts';
+import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import {
   checkLrms,
   checkManager,
@@ -24,7 +28,6 @@ import {
   findUnmanagedGuests,
 } from './problems.ts';
 import { isHaArmed, isHaInUse } from './queries.ts';
-import { checkFailureDetectionTime, checkLacpRate } from './watchdog-conflicts.ts';
 
 const { defineCheck, defineCheckVariants } = createCheckDefiners<ProxmoxCheckInputs>();
 

@@ -4,7 +4,7 @@ import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
-import { proxmoxCheckInputs } from './check-inputs.ts';
+import { proxmoxCheckInputs } from './checks/inputs.ts';
 import * as checks from './checks.ts';
 import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';

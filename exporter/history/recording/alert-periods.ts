@@ -1,4 +1,4 @@
-import { CorosyncNodeWithoutQuorum } from '../../corosync/checks.ts';
+import { CorosyncNodeWithoutQuorum } from '../../collectors/corosync/checks.ts';
 import { getEventId } from '../../formats/event-id.ts';
 import type { AlertPeriodEvent, ClusterEvent } from '../../model/event.ts';
 import { type Alert, formatProblemSummary } from '../../model/problem.ts';

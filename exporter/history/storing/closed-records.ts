@@ -1,7 +1,7 @@
 // Keeps the events whose membership records have been deleted, and ends them later.
 
-import { findRejoinTime } from '../../corosync/problems/departures.ts';
 import { getEventId } from '../../formats/event-id.ts';
+import { findRejoinTime } from '../../model/absence-lookup.ts';
 import {
   type ClusterEvent,
   getAbsence,

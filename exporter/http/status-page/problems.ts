@@ -1,8 +1,8 @@
-import { describeAbsence } from '../../corosync/problems/departures.ts';
 import { findReportedAbsence, reportsAbsentNode } from '../../health/consequences.ts';
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { explainAbsence } from '../../model/absence.ts';
+import { describeAbsence } from '../../model/absence-lookup.ts';
 import {
   createAlertProgressFinder,
   describeAlertProgress,

@@ -1,9 +1,9 @@
-import type { NodePairLinkStatus } from '../../collectors/links/links.ts';
-import { describeLinkQualityFault } from '../../collectors/links/quality/describe.ts';
+import type { NodePairLinkStatus } from '../../collectors/corosync/links/links.ts';
+import { describeLinkQualityFault } from '../../collectors/corosync/links/quality/describe.ts';
 import type {
   LinkQualityFault,
   LinkQualityFaultKind,
-} from '../../collectors/links/quality/faults.ts';
+} from '../../collectors/corosync/links/quality/faults.ts';
 import type { NodeOverview } from '../../status/node-overview.ts';
 import type { ClusterView } from '../../status/view.ts';
 import { pluralize } from '../../util/text.ts';

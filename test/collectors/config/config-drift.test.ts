@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { corosyncCollector } from '../../../exporter/collectors/corosync.ts';
+import { corosyncCollector } from '../../../exporter/collectors/corosync/collector.ts';
 import { UNKNOWN_FILE } from '../../../exporter/corosync/client.ts';
 import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import { findProblems } from '../../corosync/find-problems.ts';

@@ -6,8 +6,8 @@ import {
   createConfigFileReaders,
   MAX_CONFIG_FILE_BYTES,
   readConfigFile,
-} from '../../../exporter/collectors/config/config-file.ts';
-import { ConfigPathFinder } from '../../../exporter/collectors/config/config-path.ts';
+} from '../../../exporter/collectors/corosync/config/config-file.ts';
+import { ConfigPathFinder } from '../../../exporter/collectors/corosync/config/config-path.ts';
 import { UNKNOWN_FILE } from '../../../exporter/corosync/client.ts';
 import { parseUdpTable } from '../../../exporter/corosync/udp-sockets.ts';
 import { tempDir } from '../../support/temp-dir.ts';

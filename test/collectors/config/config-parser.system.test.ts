@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findUnappliedConfigKeys } from '../../../exporter/collectors/config/config-drift.ts';
-import { parseCorosyncConf } from '../../../exporter/collectors/config/config-parser.ts';
+import { findUnappliedConfigKeys } from '../../../exporter/collectors/corosync/config/config-drift.ts';
+import { parseCorosyncConf } from '../../../exporter/collectors/corosync/config/config-parser.ts';
 import type { CmapSettings } from '../../../exporter/corosync/nodelist.ts';
 import { Lab } from '../../lab/lab.ts';
 import { getLinkAddress } from '../../lab/network.ts';

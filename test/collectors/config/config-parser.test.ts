@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import {
   findChangedAddresses,
   findUnappliedConfigKeys,
-} from '../../../exporter/collectors/config/config-drift.ts';
-import { parseCorosyncConf } from '../../../exporter/collectors/config/config-parser.ts';
+} from '../../../exporter/collectors/corosync/config/config-drift.ts';
+import { parseCorosyncConf } from '../../../exporter/collectors/corosync/config/config-parser.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
 import {

@@ -3,7 +3,7 @@ import {
   findNewestKernel,
   findNextKernel,
   nextKernelLacksDrbdModule,
-} from '../../../exporter/collectors/config/drbd-module.ts';
+} from '../../../exporter/collectors/corosync/config/drbd-module.ts';
 
 test('a kernel lacks the DRBD module if it has none, or only the in-tree one instead of DRBD 9', () => {
   const other = 'kernel/fs/ext4/ext4.ko.xz: kernel/fs/jbd2/jbd2.ko.xz\n';

@@ -1,7 +1,7 @@
 import { endianness } from 'node:os';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { locateQnetd } from '../../../exporter/collectors/config/qnetd-location.ts';
+import { locateQnetd } from '../../../exporter/collectors/corosync/config/qnetd-location.ts';
 
 const MAC = 'bc:24:11:00:00:01';
 

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseCorosyncConf } from '../../../exporter/collectors/config/config-parser.ts';
-import { findQuorumConflict } from '../../../exporter/collectors/config/quorum-conflicts.ts';
+import { parseCorosyncConf } from '../../../exporter/collectors/corosync/config/config-parser.ts';
+import { findQuorumConflict } from '../../../exporter/collectors/corosync/config/quorum-conflicts.ts';
 import { Lab } from '../../lab/lab.ts';
 
 let lab: Lab;

@@ -3,8 +3,8 @@ import { describe, expect, test, vi } from 'vitest';
 import {
   findPendingQdeviceAndDrbdChanges,
   readChangeTime,
-} from '../../../exporter/collectors/config/changed-files.ts';
-import { readKeyFileStatus } from '../../../exporter/collectors/config/key-file.ts';
+} from '../../../exporter/collectors/corosync/config/changed-files.ts';
+import { readKeyFileStatus } from '../../../exporter/collectors/corosync/config/key-file.ts';
 import type { CorosyncFileAccess } from '../../../exporter/corosync/client.ts';
 
 vi.mock('node:os', async (importOriginal) => ({

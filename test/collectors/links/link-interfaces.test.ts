@@ -1,8 +1,8 @@
 import { endianness } from 'node:os';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readLocalInterfacesOfLinks } from '../../../exporter/collectors/links/link-interfaces.ts';
-import { findLocalLinkFault } from '../../../exporter/collectors/links/local-faults.ts';
+import { readLocalInterfacesOfLinks } from '../../../exporter/collectors/corosync/links/link-interfaces.ts';
+import { findLocalLinkFault } from '../../../exporter/collectors/corosync/links/local-faults.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
 import { buildCluster } from '../../support/states.ts';
 

@@ -1,12 +1,12 @@
-import { assessServices } from '../../../exporter/collectors/pacemaker/assessment.ts';
 import {
   explainObstacleWithNextStep,
   type ResourceObstacle,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
-import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
-import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/service-status.ts';
-import { LEVEL_AND_TEXT_BY_STATUS_KIND } from '../../../exporter/collectors/pacemaker/services.ts';
+import { assessServices } from '../../../exporter/collectors/pacemaker/services/assessment.ts';
+import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/services/failover-status.ts';
+import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/services/service-status.ts';
+import { LEVEL_AND_TEXT_BY_STATUS_KIND } from '../../../exporter/collectors/pacemaker/services/services.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { createReading } from '../../../exporter/model/component.ts';
 import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';

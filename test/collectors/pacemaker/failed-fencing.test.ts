@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findFencingObstacle } from '../../../exporter/collectors/pacemaker/fencing.ts';
+import { findFencingObstacle } from '../../../exporter/collectors/pacemaker/services/fencing.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { decideReboot } from '../../support/reboot.ts';
 import { buildCluster } from '../../support/states.ts';

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { assignFailuresToOutages } from '../../../exporter/collectors/pacemaker/outage-failures.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { parseRebootSimulation } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { assignFailuresToOutages } from '../../../exporter/collectors/pacemaker/reading/outage-failures.ts';
 import type {
   PacemakerResource,
   PacemakerState,

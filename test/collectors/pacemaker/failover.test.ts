@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { parseSimulatedObstacles } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import {
   findFailoverBlockers,
   type NodeFailureSimulationResult,
-} from '../../../exporter/collectors/pacemaker/failover.ts';
-import { parseSimulatedObstacles } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+} from '../../../exporter/collectors/pacemaker/services/failover.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import {
   buildPacemaker,

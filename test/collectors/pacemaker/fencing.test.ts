@@ -4,10 +4,10 @@ import {
   explainObstacleWithNextStep,
   type ResourceObstacleKind,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
-import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
-import { findFencingObstacle } from '../../../exporter/collectors/pacemaker/fencing.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { isResourceConfirmedDown } from '../../../exporter/collectors/pacemaker/resource-status.ts';
+import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/services/failover.ts';
+import { findFencingObstacle } from '../../../exporter/collectors/pacemaker/services/fencing.ts';
 import type {
   PacemakerResource,
   PacemakerState,

@@ -8,8 +8,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/helper-client.ts';
-import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/reading/helper-client.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
 import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
 import {
   isDaemonResponding,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isResourceServedByOtherNode } from '../../../exporter/collectors/pacemaker/failover.ts';
+import { isResourceServedByOtherNode } from '../../../exporter/collectors/pacemaker/services/failover.ts';
 import { buildResource } from '../../support/states.ts';
 
 test.each([true, false])(

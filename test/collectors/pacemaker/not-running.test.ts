@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
-import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
 import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
 import { buildCluster } from '../../support/states.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
 import { blocksReboot } from '../../../exporter/reboot/failing-checks.ts';

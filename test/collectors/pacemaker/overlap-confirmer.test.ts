@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { OverlapConfirmer } from '../../../exporter/collectors/pacemaker/overlap-confirmer.ts';
+import { OverlapConfirmer } from '../../../exporter/collectors/pacemaker/reading/overlap-confirmer.ts';
 import { pass } from '../../support/simulation.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 

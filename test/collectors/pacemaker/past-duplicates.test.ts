@@ -2,8 +2,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { dropFailedDuplicateInstances } from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
-import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
-import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/retained-events.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
+import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/reading/retained-events.ts';
 import type {
   PacemakerResource,
   PacemakerState,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { describeEvent } from '../../../exporter/model/event-text.ts';

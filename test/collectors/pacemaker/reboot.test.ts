@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
 import {
   parseRebootSimulation,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
-import { pacemakerReboot } from '../../../exporter/collectors/pacemaker/reboot-blocker.ts';
+import { pacemakerReboot } from '../../../exporter/collectors/pacemaker/reboot/blocker.ts';
+import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/services/failover-status.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import type { RebootAnswer } from '../../../exporter/model/reboot.ts';

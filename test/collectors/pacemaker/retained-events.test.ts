@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/retained-events.ts';
+import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/reading/retained-events.ts';
+import { StatusChangeDetector } from '../../../exporter/collectors/pacemaker/reading/status-changes.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import { StatusChangeDetector } from '../../../exporter/collectors/pacemaker/status-changes.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { assess } from './assess.ts';
 

@@ -1,13 +1,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
   parseRebootSimulation,
   parseSimulatedObstacles,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/services/failover.ts';
 import type {
   PacemakerState,
   RebootSimulation,

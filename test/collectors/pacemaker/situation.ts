@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import type { StatusFileWithLiveness } from '../../../exporter/collectors/pacemaker/helper-client.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import type { StatusFileWithLiveness } from '../../../exporter/collectors/pacemaker/reading/helper-client.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
 import type {
   PacemakerResource,
   PacemakerState,

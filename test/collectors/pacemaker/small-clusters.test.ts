@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
+import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/services/failover.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
 
 test('the services of a cluster with one node are pinned', () => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Cib } from '../../../exporter/collectors/pacemaker/parse/cib.ts';
-import { TerminationTracker } from '../../../exporter/collectors/pacemaker/termination-tracker.ts';
+import { TerminationTracker } from '../../../exporter/collectors/pacemaker/reading/termination-tracker.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { findGuestProblems } from '../../../exporter/collectors/proxmox/checks/guests.ts';
 import { predictGuestFailovers } from '../../../exporter/collectors/proxmox/failover.ts';
-import { findGuestProblems } from '../../../exporter/collectors/proxmox/guest-problems.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ProxmoxGuestsOutsideHaDown } from '../../../exporter/collectors/proxmox/checks.ts';
 import {
   findGuestsNotRestartedAfterNodeFailure,
   findUnmanagedGuestsOnFailedNodes,
-} from '../../../exporter/collectors/proxmox/failed-node-guests.ts';
+} from '../../../exporter/collectors/proxmox/checks/failed-node-guests.ts';
+import { ProxmoxGuestsOutsideHaDown } from '../../../exporter/collectors/proxmox/checks.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';

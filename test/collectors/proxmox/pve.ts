@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { findGuestProblems } from '../../../exporter/collectors/proxmox/checks/guests.ts';
 import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
 import { predictGuestFailovers } from '../../../exporter/collectors/proxmox/failover.ts';
 import type { QuorumAndPeerReportsByNode } from '../../../exporter/collectors/proxmox/failover-context.ts';
-import { findGuestProblems } from '../../../exporter/collectors/proxmox/guest-problems.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';

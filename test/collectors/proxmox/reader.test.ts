@@ -1,6 +1,6 @@
 import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { getLinkLatencyLimit } from '../../../exporter/collectors/links/quality/limits.ts';
+import { getLinkLatencyLimit } from '../../../exporter/collectors/corosync/links/quality/limits.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { listProblems } from '../../support/evaluate.ts';
 import { buildCluster } from '../../support/states.ts';

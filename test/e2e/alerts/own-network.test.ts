@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findLocalLinkFault } from '../../../exporter/collectors/links/local-faults.ts';
+import { findLocalLinkFault } from '../../../exporter/collectors/corosync/links/local-faults.ts';
 import type { LocalLinkFault } from '../../../exporter/model/link.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
 import { buildCluster } from '../../support/states.ts';

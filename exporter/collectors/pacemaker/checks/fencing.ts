@@ -1,7 +1,7 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { createProblem } from '../../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import { findFenceRace, findUnavailableFenceDevices } from '../problems/fencing.ts';
 import { findShortFencingTimeouts } from '../problems/settings.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';

@@ -1,8 +1,8 @@
-import type { CheckInputs } from '../../../corosync/check-inputs.ts';
 import type { CheckInput } from '../../../model/check-finder.ts';
 import type { Problem } from '../../../model/problem.ts';
+import type { CheckInputs } from '../../check-inputs.ts';
 import type { ComponentCheckInputs } from '../../component-checks.ts';
-import type { ServiceAssessment } from '../assessment.ts';
+import type { ServiceAssessment } from '../services/assessment.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from '../state.ts';
 
 /** The inputs that a Pacemaker check can declare, besides the common ones. */

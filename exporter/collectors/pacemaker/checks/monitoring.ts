@@ -1,4 +1,3 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { createProblem } from '../../../model/problem.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
@@ -9,6 +8,7 @@ import {
 } from '../../common-checks.ts';
 import { findMissingStatusHelper } from '../../daemon.ts';
 import { createOutdatedStatusHelperProblem } from '../../helper-problems.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
 

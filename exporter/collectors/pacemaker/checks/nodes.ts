@@ -1,7 +1,6 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
-import { findMaintenanceProblems } from '../problems/maintenance.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import {
   findJoiningNodeProblems,
   findMissingDc,
@@ -10,6 +9,7 @@ import {
   findUncleanNodes,
 } from '../problems/nodes.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
+import { findMaintenanceProblems } from './maintenance.ts';
 
 const { defineCheck, defineCheckVariants } =
   createCheckDefiners<PacemakerCheckInputs>();

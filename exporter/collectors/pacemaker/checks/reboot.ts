@@ -1,5 +1,5 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../../model/check-finder.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
 
 const { defineCheck, defineCheckVariants } =

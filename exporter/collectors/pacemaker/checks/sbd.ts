@@ -1,9 +1,9 @@
+import { createCheckDefiners } from '../../../model/check-finder.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
-} from '../../../corosync/inhibitors.ts';
-import { createCheckDefiners } from '../../../model/check-finder.ts';
-import { MINUTE_SECONDS } from '../../../util/time.ts';
+} from '../../inhibitors.ts';
 import {
   canSbdFence,
   findLostSbdDevices,

@@ -1,6 +1,6 @@
-import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
 
 const { defineCheck, defineCheckVariants } =

@@ -5,10 +5,10 @@ import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { memoizeFinder } from '../../component-checks.ts';
-import type { ServiceAssessment } from '../assessment.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import { listFenceDevices } from '../fencing.ts';
 import { findWhyResourceIsDown, isResourceConfirmedDown } from '../resource-status.ts';
+import type { ServiceAssessment } from '../services/assessment.ts';
+import { listFenceDevices } from '../services/fencing.ts';
 import type { PacemakerState } from '../state.ts';
 
 /**

@@ -9,10 +9,10 @@ import {
   SEE_STALE_NODE,
   SHOW_FAILURES,
 } from '../causes.ts';
-import { listResourcesOnNode } from '../failover.ts';
-import { listFenceDevices } from '../fencing.ts';
 import { findLastFailure, findNodeByName } from '../lookup.ts';
 import { findUnmanagedDependentBlockingStop, isUnmanaged } from '../resource-status.ts';
+import { listResourcesOnNode } from '../services/failover.ts';
+import { listFenceDevices } from '../services/fencing.ts';
 import type {
   CorosyncStateWithPacemaker,
   PacemakerNode,

@@ -2,9 +2,6 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks/reboot.ts';
-import { listResourcesOnNode } from '../failover.ts';
-import type { FailoverPredictionsByNodeId } from '../failover-status.ts';
-import { findFencingObstacle, isCertain, listFenceDevices } from '../fencing.ts';
 import { findNodeByName, findResourceById } from '../lookup.ts';
 import {
   getCompleteRebootSimulation,
@@ -12,8 +9,15 @@ import {
   isRebootSimulationAwaited,
 } from '../reboot-simulation.ts';
 import { findUnmanagedDependentBlockingStop } from '../resource-status.ts';
-import type { ServiceStatusKind } from '../service-status.ts';
-import type { ServiceWithStatus } from '../services.ts';
+import { listResourcesOnNode } from '../services/failover.ts';
+import type { FailoverPredictionsByNodeId } from '../services/failover-status.ts';
+import {
+  findFencingObstacle,
+  isCertain,
+  listFenceDevices,
+} from '../services/fencing.ts';
+import type { ServiceStatusKind } from '../services/service-status.ts';
+import type { ServiceWithStatus } from '../services/services.ts';
 import type { PacemakerState, RebootRisk } from '../state.ts';
 
 /**

@@ -5,7 +5,6 @@ import { sh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
-import type { ServiceAssessment } from '../assessment.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import { findLastFailure, findResourceById } from '../lookup.ts';
 import { SCORE_INFINITY } from '../parse/values.ts';
@@ -14,7 +13,8 @@ import {
   isFenceDevice,
   isUnmanaged,
 } from '../resource-status.ts';
-import { getServiceName } from '../service-groups.ts';
+import type { ServiceAssessment } from '../services/assessment.ts';
+import { getServiceName } from '../services/service-groups.ts';
 import type { PacemakerState } from '../state.ts';
 
 /**

@@ -7,11 +7,11 @@ import { HOUR_SECONDS } from '../../../util/time.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import { PacemakerCloneDegraded } from '../checks/resources.ts';
 import * as checks from '../checks/services.ts';
-import { listWorkingNodes } from '../databases.ts';
-import { listFallbackNodes } from '../failed-failover.ts';
 import { isUnmanaged, listInstanceFailures } from '../resource-status.ts';
-import { listNodesServingClients } from '../service-groups.ts';
-import type { ServiceWithStatus } from '../services.ts';
+import { listWorkingNodes } from '../services/databases.ts';
+import { listFallbackNodes } from '../services/failed-failover.ts';
+import { listNodesServingClients } from '../services/service-groups.ts';
+import type { ServiceWithStatus } from '../services/services.ts';
 import type { PacemakerState } from '../state.ts';
 
 /** How long the operator can work on an unmanaged resource before its alerts fire. */

@@ -2,7 +2,7 @@ import { getFailureDetectionSeconds } from '../../../corosync/config.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import { listFenceDevices } from '../fencing.ts';
+import { listFenceDevices } from '../services/fencing.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from '../state.ts';
 
 /** How many errors of crm_verify a cause quotes. */

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { describeLinkQualityFault } from '../../../../exporter/collectors/links/quality/describe.ts';
-import { listLinkQualityFaults } from '../../../../exporter/collectors/links/quality/faults.ts';
-import { buildLinkQualityPeerReport } from '../../../../exporter/collectors/links/quality/peer-report.ts';
-import { findSingleLinkHint } from '../../../../exporter/collectors/links/quality/single-link-hint.ts';
+import { describeLinkQualityFault } from '../../../../exporter/collectors/corosync/links/quality/describe.ts';
+import { listLinkQualityFaults } from '../../../../exporter/collectors/corosync/links/quality/faults.ts';
+import { buildLinkQualityPeerReport } from '../../../../exporter/collectors/corosync/links/quality/peer-report.ts';
+import { findSingleLinkHint } from '../../../../exporter/collectors/corosync/links/quality/single-link-hint.ts';
 import {
   decodePeerGroupMessage,
   encodePeerGroupMessage,

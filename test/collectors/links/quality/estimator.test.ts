@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { LinkQualityEstimator } from '../../../../exporter/collectors/links/quality/estimator.ts';
+import { LinkQualityEstimator } from '../../../../exporter/collectors/corosync/links/quality/estimator.ts';
 import type { MeasuredLinkQuality } from '../../../../exporter/model/link-quality.ts';
 import { scaleRuns } from '../../../support/quick-run.ts';
 

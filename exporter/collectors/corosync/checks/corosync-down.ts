@@ -1,0 +1,88 @@
+import {
+  describeAbsence,
+  describeMoment,
+  findOpenAbsence,
+  isFailedStart,
+} from '../../../model/absence-lookup.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
+import {
+  COROSYNC_UNREACHABLE_DESCRIPTIONS,
+  SHOW_COROSYNC_LOG,
+} from '../../../model/corosync-unreachable.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import type { FinderInputs } from '../../check-inputs.ts';
+import { COROSYNC_CONF_PATH, SEE_START_RUNBOOK } from './commands.ts';
+import { findCrashLoop, findEndOfLastStop, isStopped } from './local-stops.ts';
+
+type Inputs = FinderInputs<
+  'up' | 'localNodeName' | 'manager' | 'events' | 'time',
+  'outage' | 'localId' | 'offlineNode' | 'isExitHidden'
+>;
+
+/** Reports a local Corosync that does not respond or keeps crashing, with what the node knows about the reason. */
+export function* findCorosyncDown(
+  state: Inputs,
+  check: Readonly<
+    Record<'inaccessible' | 'looping' | 'unresponsive', CheckDefinition<'node'>>
+  >,
+): Iterable<Problem> {
+  const { up, outage = 'stopped', localNodeName: node, manager } = state;
+  const general = COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+  const reset =
+    !up && !general.corosyncMayBeHealthy && manager.watchdogSeconds && manager.watchdog;
+  const addReset = (cause: string): string => (reset ? `${reset}; ${cause}` : cause);
+  const loop = findCrashLoop(state);
+  if (loop) {
+    const cause = `Corosync has stopped ${loop.count} times, first ${describeMoment(loop.since, state.time)}, and nothing shows that this was planned`;
+    yield createProblem(
+      check.looping,
+      { node },
+      { cause: addReset(cause), command: SHOW_COROSYNC_LOG, inhibitsNothing: up },
+    );
+    return;
+  }
+  if (up) return;
+  const { explanation, command } =
+    (outage === 'stopped' && explainStop(state)) || general;
+  yield createProblem(
+    general.corosyncMayBeHealthy ? check.inaccessible : check.unresponsive,
+    { node },
+    {
+      cause: addReset(explanation),
+      command,
+      lastStopEndedAt: isStopped(state) ? Infinity : findEndOfLastStop(state),
+    },
+  );
+}
+
+function explainStop({
+  offlineNode,
+  localId,
+  localNodeName,
+  events,
+  time,
+}: Inputs): { readonly explanation: string; readonly command: string } | undefined {
+  if (offlineNode?.lacksConfigFile && offlineNode.wasMember)
+    return {
+      explanation: `Corosync is stopped, and the exporter finds no ${COROSYNC_CONF_PATH}, although ${localNodeName} has been in a cluster`,
+      command: 'systemctl status corosync',
+    };
+  const absence = findOpenAbsence(localId ?? offlineNode?.id, events);
+  const ranAt =
+    offlineNode?.ranUnobservedAt ??
+    (absence && isFailedStart(absence, events) ? absence.time : undefined);
+  if (ranAt !== undefined)
+    return {
+      explanation: `Corosync was running ${describeMoment(ranAt, time)}, and has exited`,
+      command: `${SHOW_COROSYNC_LOG}   # shows why, such as an outdated config_version`,
+    };
+  const start = `systemctl start corosync   # services can move to this node. ${SEE_START_RUNBOOK}`;
+  if (offlineNode?.hasRebooted)
+    return {
+      explanation: `${localNodeName} has booted, and Corosync is not running. It may have failed to start, or not be enabled at boot: systemctl status corosync shows which`,
+      command: start,
+    };
+  return absence?.kind === 'shutDown'
+    ? { explanation: describeAbsence(absence, time), command: start }
+    : undefined;
+}

@@ -1,0 +1,24 @@
+import type { CorosyncState } from '../../../corosync/state.ts';
+import type { LocalLinkFault } from '../../../model/link.ts';
+import type { Problem } from '../../../model/problem.ts';
+
+type Inputs = Pick<CorosyncState, 'links' | 'localLinkFaults'>;
+type Explanation = Pick<Problem, 'cause' | 'command'>;
+
+/** Returns a fault in the local node's own network, if no link reaches another node. */
+export const findIsolatingFault = ({
+  links = [],
+  localLinkFaults = [],
+}: Inputs): LocalLinkFault | undefined =>
+  links.some(({ connected }) => connected) ? undefined : localLinkFaults[0];
+
+/**
+ * Puts a fault that isolates the local node before the explanation of a peer's absence. With
+ * two_node, such a node keeps quorum, and would otherwise blame only its peer.
+ */
+export function leadWithIsolatingFault(state: Inputs, peer: Explanation): Explanation {
+  const fault = findIsolatingFault(state);
+  return fault
+    ? { cause: `${fault.cause}; ${peer.cause}`, command: fault.command }
+    : peer;
+}

@@ -1,0 +1,206 @@
+import { existsSync, type FSWatcher, readFileSync, statSync, watch } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { text as readStream } from 'node:stream/consumers';
+import { memoizeLast } from '../../../util/memoize.ts';
+import { parseCrmVerifyErrors, parseSbdFileTimeouts } from '../parse/settings.ts';
+import type { CorosyncStateWithPacemaker, SbdDevice } from '../state.ts';
+
+/** The directory in which the helper pacemaker-status publishes its files. */
+const HELPER_DIRECTORY = '/run/corosync-exporter';
+/**
+ * The size above which a file of pacemaker-status is not read, because parsing it could
+ * exhaust the exporter's heap. The status of a healthy resource needs about 700 bytes.
+ */
+export const MAX_PACEMAKER_FILE_BYTES = 4 * 1024 * 1024;
+/**
+ * How long to wait for pacemaker-status to query Pacemaker again on request. The refresh
+ * precedes the decision on a reboot request, for which the other exporters are waiting
+ * meanwhile.
+ */
+const REFRESH_TIMEOUT_MS = 4_000;
+
+/**
+ * Reads one XML file of the helper pacemaker-status, or returns undefined if it is missing:
+ *
+ * - `status`: the output of crm_mon(8).
+ * - `configuration`: the CIB's configuration section, without secrets.
+ * - `reasons`: why resources do not run, and the other findings of the simulation.
+ * - `losses`: why resources could not fail over if the local node failed now.
+ * - `savedCib`: whether the CIB on disk asks for a service to run.
+ */
+export type PacemakerStatusFileReader = (
+  name: 'status' | 'configuration' | 'reasons' | 'losses' | 'savedCib',
+) => StatusFileWithLiveness | undefined;
+
+/**
+ * The content of one XML file written by pacemaker-status, with that program's latest report
+ * on whether Pacemaker's daemons and the SBD devices respond.
+ */
+export interface StatusFileWithLiveness {
+  readonly text: string;
+  /** The file is too large to be read, so `text` is empty. */
+  readonly isTooLarge?: boolean;
+  /**
+   * Milliseconds since the helper program pacemaker-status last confirmed that no Pacemaker
+   * daemon is frozen.
+   */
+  readonly ageMs: number;
+  /**
+   * The PID of Pacemaker's controller daemon at the last liveness check of pacemaker-status.
+   * Set only when the file `status` is read.
+   */
+  readonly controllerPid?: number | undefined;
+  /**
+   * The state of the local SBD devices at the last liveness check of pacemaker-status. Filled
+   * in only when the file `status` is read.
+   */
+  readonly sbd?: readonly SbdDevice[];
+}
+
+/**
+ * Returns a function that reads the files of the helper pacemaker-status. After each read
+ * of the status, `onChange` is called once when the status next changes.
+ */
+export function createStatusFileReader(
+  directory = HELPER_DIRECTORY,
+  onChange?: () => void,
+): PacemakerStatusFileReader {
+  const statusPath = join(directory, 'status.xml');
+  const watchStatus = onChange && createOneShotWatcher(statusPath, onChange);
+  const open = (file: string) => createCachedReader(join(directory, file));
+  const readers = {
+    status: open('status.xml'),
+    configuration: open('configuration.xml'),
+    reasons: open('reasons.xml'),
+    losses: open('losses.xml'),
+    savedCib: open('saved-cib.xml'),
+  };
+  const readLiveness = open('alive');
+  const parseChangedLiveness = memoizeLast(parseLiveness);
+  let heartbeat = { mtimeMs: 0, monotonicMs: Number.NEGATIVE_INFINITY };
+  return (name) => {
+    // An exception for a missing file would cost more than the test.
+    if (name === 'status' && existsSync(statusPath)) watchStatus?.();
+    const file = readers[name]();
+    if (file === undefined) return undefined;
+    // The other files count as being as old as the status.
+    const liveness = name === 'status' ? readLiveness() : undefined;
+    if (liveness && liveness.mtimeMs !== heartbeat.mtimeMs) {
+      // From here on, the age is independent of the wall clock, which can jump.
+      const { mtimeMs } = liveness;
+      const ageMs = Math.max(0, Date.now() - mtimeMs);
+      heartbeat = { mtimeMs, monotonicMs: performance.now() - ageMs };
+    }
+    const age = performance.now() - heartbeat.monotonicMs;
+    const { text, size } = file;
+    return {
+      text,
+      isTooLarge: size > MAX_PACEMAKER_FILE_BYTES,
+      ageMs: age,
+      ...(liveness ? parseChangedLiveness(liveness.text) : { sbd: [] }),
+    };
+  };
+}
+
+/**
+ * Makes the helper program pacemaker-status query Pacemaker again, because a running crm_mon
+ * can report a change twenty seconds late. Resolves to false if the helper's files may still
+ * be stale.
+ */
+export async function requestPacemakerStatusRefresh(
+  directory = HELPER_DIRECTORY,
+): Promise<boolean> {
+  const socket = connect(join(directory, 'questions'));
+  socket.setTimeout(REFRESH_TIMEOUT_MS, () => socket.destroy(new Error('timeout')));
+  return readStream(socket).then(
+    (reply) => reply === 'done',
+    () => false,
+  );
+}
+
+/**
+ * Parses the heartbeat file `alive` that pacemaker-status writes: the PID of Pacemaker's
+ * controller, then a line such as `1 /dev/sdb` for each SBD device. The file can be empty for
+ * a moment while it is written.
+ */
+function parseLiveness(
+  text: string,
+): Pick<StatusFileWithLiveness, 'controllerPid' | 'sbd'> {
+  const [controller, ...devices] = text.trim().split('\n');
+  const sbd = devices.map((line) => ({
+    device: line.slice(2),
+    up: line.startsWith('1'),
+  }));
+  return { controllerPid: Number(controller) || undefined, sbd };
+}
+
+/** The results of pacemaker-status that concern settings: those of crm_verify, and sbd's file. */
+export type PacemakerSettingsReport = Pick<
+  CorosyncStateWithPacemaker,
+  'crmVerifyErrors' | 'sbdTimeouts'
+>;
+
+/** Returns a function that reads the files verification.xml and sbd.xml of pacemaker-status. */
+export function createSettingsReportReader(
+  directory = HELPER_DIRECTORY,
+): () => PacemakerSettingsReport {
+  const readVerification = createCachedReader(join(directory, 'verification.xml'));
+  const readSbd = createCachedReader(join(directory, 'sbd.xml'));
+  const parse = memoizeLast(
+    (verificationXml: string | undefined, sbdXml: string | undefined) => ({
+      crmVerifyErrors: parseCrmVerifyErrors(verificationXml),
+      sbdTimeouts: parseSbdFileTimeouts(sbdXml),
+    }),
+  );
+  return () => parse(readVerification()?.text, readSbd()?.text);
+}
+
+/** Returns a function that arranges one call of `onChange` at the next change of a file. */
+function createOneShotWatcher(path: string, onChange: () => void): () => void {
+  let watcher: FSWatcher | undefined;
+  const stop = (): void => {
+    watcher?.close();
+    watcher = undefined;
+  };
+  const notify = (): void => {
+    // The helper replaces the file, so this watcher would see no further change.
+    stop();
+    onChange();
+  };
+  return () => {
+    try {
+      watcher ??= watch(path, { persistent: false }, notify).on('error', stop);
+    } catch {
+      // The file does not exist yet, or the system's limit on watches is reached.
+    }
+  };
+}
+
+/**
+ * Returns a function that reads a file only when it has changed. The result is undefined
+ * for a missing file, and has an empty text for an oversized or special file.
+ */
+function createCachedReader(
+  path: string,
+): () => { text: string; size: number; mtimeMs: number } | undefined {
+  const readVersion = memoizeLast((..._version: number[]) =>
+    readFileSync(path, 'utf8'),
+  );
+  return () => {
+    try {
+      // An exception for a missing file would cost more than everything else here.
+      const stat = statSync(path, { throwIfNoEntry: false });
+      if (stat === undefined) return undefined;
+      const { ino, size, ctimeMs, mtimeMs } = stat;
+      const isAcceptable = stat.isFile() && size <= MAX_PACEMAKER_FILE_BYTES;
+      return {
+        text: isAcceptable ? readVersion(ino, size, ctimeMs) : '',
+        size,
+        mtimeMs,
+      };
+    } catch {
+      return undefined;
+    }
+  };
+}

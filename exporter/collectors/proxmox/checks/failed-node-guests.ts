@@ -1,0 +1,66 @@
+import type { CorosyncState } from '../../../corosync/state.ts';
+import { hasLeftUnexpectedly } from '../../../model/absence-lookup.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
+import { formatList, pluralize } from '../../../util/text.ts';
+import type { InterruptedGuestsByNodeId, ProxmoxState } from '../state.ts';
+
+/**
+ * Reports how many guests outside HA were running on each node that has failed. A node that
+ * was shut down cleanly has stopped its guests on purpose.
+ */
+export function* findUnmanagedGuestsOnFailedNodes(
+  { nodes, unmanagedGuests = [] }: ProxmoxState,
+  { events }: Pick<CorosyncState, 'events'>,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
+  for (const { id, name, online } of nodes) {
+    if (online || !hasLeftUnexpectedly(id, events)) continue;
+    const guests = unmanagedGuests.filter(
+      ({ node, condition = 'running' }) => node === name && condition === 'running',
+    );
+    if (guests.length === 0) continue;
+    // The run states are unknown if the exporter has started after the failure.
+    const bound = guests.every(({ condition }) => condition) ? '' : 'up to ';
+    const ids = formatList(guests.map((guest) => guest.id));
+    yield createProblem(
+      check,
+      { node: name },
+      {
+        cause: `${name} was running ${bound}${guests.length} ${pluralize('guest', guests.length)} outside HA when it left (${ids})`,
+        command: sh`ping -c 3 ${name}`,
+      },
+    );
+  }
+}
+
+/** Reports the guests outside HA that are still stopped, although their failed node is back. */
+export function* findGuestsNotRestartedAfterNodeFailure(
+  { nodes, unmanagedGuests = [] }: ProxmoxState,
+  interruptedGuests: InterruptedGuestsByNodeId | undefined,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
+  for (const { id, name, online } of nodes) {
+    const interrupted = interruptedGuests?.get(id);
+    if (!online || interrupted === undefined) continue;
+    const ids = unmanagedGuests
+      .filter(({ node, condition }) => node === name && condition === 'stopped')
+      .map((guest) => guest.id)
+      .filter((each) => interrupted === 'unknown' || interrupted.includes(each));
+    if (ids.length === 0) continue;
+    const guests = `${ids.length} ${pluralize('guest', ids.length)} (${formatList(ids)})`;
+    const finding =
+      interrupted === 'unknown'
+        ? `. The exporter has restarted, so it is unknown what ran there before. It does not run ${guests}`
+        : `, and no longer runs ${guests}`;
+    yield createProblem(
+      check,
+      { node: name },
+      {
+        cause: `${name} is back after it left unexpectedly${finding}`,
+        command: wrapCommandInSsh(name, 'journalctl -b -u pve-guests'),
+      },
+    );
+  }
+}
