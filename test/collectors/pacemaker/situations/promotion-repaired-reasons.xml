@@ -1,3 +1,2 @@
-<reboot node="node1" complete="false"><uncertain resource="db" /></reboot>
 <proof node="node1" state="deferred" />
 <!-- 14 -->
