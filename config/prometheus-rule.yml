@@ -3015,9 +3015,9 @@ spec:
             about: '{{ $labels.helper }} on {{ $labels.node }}'
             problem: CorosyncExporterHelperOutdated
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.helper }} on {{ $labels.node }} is older than the exporter'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.helper }} on {{ $labels.node }} does not match the exporter'
             description: |-
-              Some checks cannot run, and reboots are refused.
+              The metrics of its component are missing, their checks do not run, and reboots are refused.
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state=~'firing', cluster=%q, helper=%q, node=%q}" (or $labels.cluster "") (or $labels.helper "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -3027,7 +3027,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Some checks cannot run, and reboots are refused.
+            impact: The metrics of its component are missing, their checks do not run, and reboots are refused.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state=~'firing', cluster=%q, helper=%q, node=%q}" (or $labels.cluster "") (or $labels.helper "") (or $labels.node "") | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

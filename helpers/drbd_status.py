@@ -16,6 +16,8 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple
 
 Json = Dict[str, Any]
 
+# The number of the output format. helpers/README.md says when it increases.
+FORMAT = 1
 INTERVAL_SECONDS = 10
 # The pause after a failed read. After the usual one, a single timeout could let the output expire.
 RETRY_SECONDS = 2
@@ -336,7 +338,7 @@ def main(
             history.save()
             text = json.dumps(resources)
             digest_line = format_digest_line(resources, text)
-            overwrite(f'{output_directory}/drbd', f'{now}\n{text}\n==> {now}\n{digest_line}')
+            overwrite(f'{output_directory}/drbd', f'{now}\nformat {FORMAT}\n{text}\n==> {now}\n{digest_line}')
         sleep(RETRY_SECONDS if failures == 1 else INTERVAL_SECONDS)
 
 

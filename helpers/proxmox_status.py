@@ -20,6 +20,8 @@ Section = Tuple[str, str]
 # What a filter keeps of a file.
 Filtered = TypeVar('Filtered')
 
+# The number of the output format. helpers/README.md says when it increases.
+FORMAT = 1
 INTERVAL_SECONDS = 10
 # pmxcfs returns ENOENT while a file is being replaced, and often for an immediate retry as well.
 RETRY_PAUSES_SECONDS = 0.02, 0.1
@@ -408,7 +410,7 @@ def main(
                 print(f'Cannot read {error}', file=sys.stderr, flush=True)
             logged_errors.add(str(error))
         # The exporter can read the file during the write. It is complete if it begins and ends with the same time.
-        content = f'{now}\n{sections}==> {now}'.encode(errors='surrogateescape')
+        content = f'{now}\n{sections}==> format\n{FORMAT}\n==> {now}'.encode(errors='surrogateescape')
         # An atomic rename is impossible, because the directory belongs to another user.
         with open(os.open(f'{output_directory}/proxmox', os.O_WRONLY | os.O_CREAT, 0o640), 'wb') as file:
             file.write(content)

@@ -22,14 +22,15 @@ export const CorosyncExporterHelperMissing: CheckDefinition<'software' | 'node'>
   },
 };
 
-/** Fails when the output of a helper program lacks something that this exporter needs. */
+/** Fails when a helper program writes a format that this exporter does not understand. */
 export const CorosyncExporterHelperOutdated: CheckDefinition<'helper' | 'node'> = {
   id: 'CorosyncExporterHelperOutdated',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['helper', 'node'],
-  summary: '{helper} on {node} is older than the exporter',
-  impact: 'Some checks cannot run, and reboots are refused.',
+  summary: '{helper} on {node} does not match the exporter',
+  impact:
+    'The metrics of its component are missing, their checks do not run, and reboots are refused.',
   rebootRefusal: { nodes: 'all', kind: 'unknown', permanent: true },
 };
 

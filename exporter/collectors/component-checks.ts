@@ -13,6 +13,8 @@ export interface ComponentCheckInputs<Status> {
   readonly mayBeInstalled: CheckInput<true>;
   /** Whether a helper publishes the component's status. */
   readonly hasHelper: CheckInput<boolean>;
+  /** Whether the helper, if there is one, writes a format that the exporter understands. */
+  readonly isHelperCompatible: CheckInput<boolean>;
   readonly isResponding: CheckInput<boolean>;
   readonly status: CheckInput<Status>;
 }
@@ -38,6 +40,9 @@ export function createComponentCheckInputs<State, Status extends object>(
     mayBeInstalled: unlessAbsent(() => true as const),
     hasHelper: unlessAbsent(({ noStatusReason }) =>
       noStatusReason === 'outdated' ? undefined : noStatusReason !== 'unwatched',
+    ),
+    isHelperCompatible: unlessAbsent(({ noStatusReason }) =>
+      noStatusReason === 'outdated' ? undefined : noStatusReason !== 'incompatible',
     ),
     isResponding: unlessAbsent(isDaemonResponding),
     status: unlessAbsent(({ status }) => status),

@@ -41,20 +41,21 @@ function isAccessDenied(directory: string): boolean {
 }
 
 /**
- * Creates the problem for a helper from an older release. Operators who run the exporter
- * in a container copy the helpers to the host, and can forget one during an upgrade.
+ * Reports a helper whose output the exporter does not understand. Operators who run the
+ * exporter in a container copy the helpers to the host, and can forget one during an upgrade.
  */
-export const createOutdatedStatusHelperProblem = (
-  program: string,
-  unit: string,
-  nodeName: string,
+export function* findIncompatibleHelper(
+  { program, unit }: { readonly program: string; readonly unit: string },
+  inputs: { readonly isHelperCompatible: boolean; readonly localNodeName: string },
   check: CheckDefinition<'helper' | 'node'>,
-): Problem =>
-  createProblem(
+): Iterable<Problem> {
+  if (inputs.isHelperCompatible) return;
+  yield createProblem(
     check,
-    { helper: program, node: nodeName },
+    { helper: program, node: inputs.localNodeName },
     {
-      cause: `its output lacks data that this release needs. Install the same version as the exporter, then restart ${unit}`,
+      cause: `it is from another release, and the exporter does not understand its output. Copy or install the helper of the exporter's release again, then restart ${unit}`,
       command: sh`systemctl cat ${unit}`,
     },
   );
+}

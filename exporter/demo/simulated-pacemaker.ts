@@ -47,6 +47,7 @@ export function simulatePacemakerStatusFiles(
     const online = members();
     const isBanned = isWebBanned();
     const texts = {
+      format: '<format number="1"/>',
       status: `<pacemaker-result>
 <summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
 <nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs, getWebOperation())}<bans>${isBanned ? BANS_XML : ''}</bans>

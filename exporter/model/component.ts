@@ -3,11 +3,12 @@
  *
  * - `unwatched`: the daemon runs, but no helper publishes its status, or its collector is
  *   disabled.
+ * - `incompatible`: the helper writes a format that this exporter does not understand.
  * - `silent`: the daemon should respond on this node, but does not.
  * - `outdated`: Corosync does not respond fully, or a membership change is in progress.
  *   The daemon may not have noticed that yet, so its status is stale.
  */
-export type NoStatusReason = 'unwatched' | 'silent' | 'outdated';
+export type NoStatusReason = 'unwatched' | 'incompatible' | 'silent' | 'outdated';
 
 /** What one read has found out about a component such as Pacemaker or DRBD. */
 export interface ComponentReading<Status extends object = object> {

@@ -4,6 +4,7 @@ import type { CollectorRunOutcome } from './collector-runner.ts';
 
 const EXPLANATIONS: Readonly<Record<NoStatusReason, string>> = {
   unwatched: 'the helper has published nothing, or the collector is disabled',
+  incompatible: 'the helper writes a format that this exporter does not understand',
   silent: 'the output is stale or incomplete, or the component does not respond',
   outdated:
     'Corosync does not respond fully, lacks quorum, or is changing its membership',

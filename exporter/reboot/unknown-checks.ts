@@ -30,9 +30,12 @@ function listUnknownBlockingChecks(state: ClusterState): readonly string[] {
   for (const { name, checks, reboot } of listEnabledCollectors(
     state.settings.disabledCollectors,
   )) {
+    const reason = getReading(state, name)?.noStatusReason;
     // A node that does not run the component has no helper. For one that does,
     // CorosyncExporterHelperMissing refuses.
-    if (getReading(state, name)?.noStatusReason === 'unwatched') continue;
+    if (reason === 'unwatched') continue;
+    // CorosyncExporterHelperOutdated refuses, and asking again would not help.
+    if (reason === 'incompatible') continue;
     const isExcused = (input: string): boolean =>
       dispensable.includes(input) || reboot?.judgedInputs?.includes(input) === true;
     for (const { id, rebootRefusal, finder } of checks) {

@@ -24,6 +24,8 @@ from .status import StatusPublisher
 from .stop_signals import catch_stop_signals
 from .system import EXPECTED_ERRORS, output_path, publish_file
 
+# The number of the output format. helpers/README.md says when it increases.
+FORMAT = 1
 # Iterations of the main loop can be milliseconds apart, which is too short to see that a daemon has been scheduled.
 MIN_LIVENESS_INTERVAL_SECONDS = 5
 
@@ -138,7 +140,9 @@ def main(output_directory: str = '/run/corosync-exporter') -> None:
     # Pacemaker's tools print some dates with localized names and without a time zone.
     os.environ.update(LC_ALL='C', TZ='UTC')
     enter_private_directory(output_directory)
-    # If these files are missing, the exporter reports that the helper is too old.
+    # It comes first, because the exporter takes files without it for those of release 2.0.0.
+    publish_file('format.xml', b'<format number="%d" />\n' % FORMAT)
+    # An earlier run may have left predictions with a generation that this run will use again.
     for name in ('reasons.xml', 'losses.xml'):
         publish_file(name, b'')
     # An earlier run may have left errors of another configuration.

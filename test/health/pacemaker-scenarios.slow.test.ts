@@ -256,6 +256,7 @@ async function evaluateSituation([
       `<failure op_key="vip_start_0" node="${node}" task="start" exitstatus="error" last-rc-change="${time}"/>`,
   );
   const pacemaker = new PacemakerStatusReader((name) => {
+    if (name === 'format') return undefined;
     if (/configuration|reasons|savedCib/.test(name)) return { text: '', ageMs: 0 };
     if (name === 'losses')
       return { text: failoverPredictions[recording] ?? '', ageMs: 0 };

@@ -42,7 +42,10 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
   if (inBackground.includes('state="deferred"')) await helper.publishRequestedProof();
   const corosync = buildCluster();
   const { state, blockedResources, failoverBlockers } = await new PacemakerStatusReader(
-    (name) => ({ text: name === 'savedCib' ? '' : read(name), ageMs: 0, sbd: [] }),
+    (name) =>
+      name === 'savedCib' || name === 'format'
+        ? undefined
+        : { text: read(name), ageMs: 0, sbd: [] },
     undefined,
     undefined,
     () => WITHOUT_SBD,

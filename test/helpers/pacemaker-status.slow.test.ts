@@ -118,6 +118,10 @@ afterEach(async () => {
   await stopHelper();
 });
 
+test('has published its format by the time of its first status', () => {
+  expect(read('format.xml')).toBe('<format number="1" />\n');
+});
+
 test('redacts passwords in every part of the configuration', async () => {
   const secret = (name: string, value = 'SECRET') =>
     `<nvpair id="${name}" name="${name}" value="${value}"/>`;

@@ -33,12 +33,13 @@ function runOnce(name: 'drbd' | 'proxmox', cwd: string, ...args: string[]): stri
 }
 
 test.each(['8.4', '9'])(
-  'drbd-status writes the same bytes as the release for DRBD %s',
+  'drbd-status only adds its format to the bytes of the release for DRBD %s',
   (version) => {
     const directory = join(DATA_DIRECTORY, `drbd-${version}`);
     const stateFile = join(tempDir, `state-${version}`);
+    // The exporter of the release skips the lines before the JSON.
     expect(runOnce('drbd', directory, stateFile, 'proc-drbd')).toBe(
-      readFileSync(join(directory, 'expected'), 'utf8'),
+      readFileSync(join(directory, 'expected'), 'utf8').replace('\n', '\nformat 1\n'),
     );
     expect(readFileSync(stateFile, 'utf8')).toBe(
       readFileSync(join(directory, 'expected-state'), 'utf8'),
@@ -46,13 +47,14 @@ test.each(['8.4', '9'])(
   },
 );
 
-test('proxmox-status only adds a column and a section to the bytes of the release', () => {
+test('proxmox-status only adds a column and two sections to the bytes of the release', () => {
   const directory = join(DATA_DIRECTORY, 'proxmox');
   const output = runOnce('proxmox', directory, 'pve', 'replication-state');
   // The exporter of the release reads columns by position, and sections by name.
   expect(output).toBe(
     readFileSync(join(directory, 'expected'), 'utf8')
       .replace('100 node2 3 failed', '$& 5000')
-      .replace('==> disks', '==> macs\n\n$&'),
+      .replace('==> disks', '==> macs\n\n$&')
+      .replace(/==> \d+$/, '==> format\n1\n$&'),
   );
 });

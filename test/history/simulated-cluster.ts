@@ -488,7 +488,8 @@ export class SimulatedCluster {
         this.services.size > 0
           ? [
               new PacemakerStatusReader(
-                () => this.#readCrmMon(machine.id),
+                (name) =>
+                  name === 'format' ? undefined : this.#readCrmMon(machine.id),
                 undefined,
                 undefined,
                 () =>

@@ -31,7 +31,10 @@ async function buildStates(question: OracleQuestion): Promise<ClusterState[]> {
   const reports = await Promise.all(
     question.files.map((files, index) =>
       new PacemakerStatusReader(
-        (name) => ({ text: files[name] ?? '', ageMs: 0, sbd: [] }),
+        (name) =>
+          name === 'format'
+            ? undefined
+            : { text: files[name] ?? '', ageMs: 0, sbd: [] },
         undefined,
         undefined,
         () => WITHOUT_SBD,

@@ -306,6 +306,14 @@ describe('anything unknown is a refusal', () => {
     ['no member list', { members: undefined }, 'CorosyncMembershipUnknown'],
     ['no votes', { votes: undefined }, 'CorosyncQuorumMarginUnknown'],
     ['no DRBD helper', { drbd: 'unwatched' }, 'CorosyncExporterHelperMissing'],
+    ...['pacemaker', 'proxmox', 'drbd'].map(
+      (name) =>
+        [
+          `an unknown format of ${name}-status`,
+          { [name]: 'incompatible' },
+          'CorosyncExporterHelperOutdated',
+        ] as const,
+    ),
     ['no Corosync', { up: false }, 'CorosyncDown'],
     ['no response from Pacemaker', { pacemaker: 'silent' }, 'PacemakerDown'],
     [
@@ -348,12 +356,6 @@ describe('anything unknown is a refusal', () => {
     expect(
       decideReboot(withPacemaker({ isSimulationPending: true }), 'node2'),
     ).toMatchObject(refusal(/simulation is still running/));
-    expect(
-      listBlockers(
-        withPacemaker({ isSimulationPending: true, isHelperOutdated: true }),
-        'node2',
-      ),
-    ).toEqual(['CorosyncExporterHelperOutdated']);
   });
 
   test('a refresh that fails, or reveals a problem', async () => {

@@ -1,8 +1,14 @@
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import { CorosyncExporterHelperMissing } from '../common-checks.ts';
-import { explainMissingStatusHelper } from '../helper-problems.ts';
+import {
+  CorosyncExporterHelperMissing,
+  CorosyncExporterHelperOutdated,
+} from '../common-checks.ts';
+import {
+  explainMissingStatusHelper,
+  findIncompatibleHelper,
+} from '../helper-problems.ts';
 import type { DrbdCheckInputs } from './checks/inputs.ts';
 import { findNextKernelProblems, reportModuleFault } from './checks/module.ts';
 import {
@@ -224,6 +230,18 @@ export const DrbdHelperMissing = defineCheck({
       },
     );
   },
+});
+
+/** Fails when the exporter does not understand the output of drbd-status. */
+export const DrbdHelperOutdated = defineCheck({
+  ...CorosyncExporterHelperOutdated,
+  needs: ['isHelperCompatible', 'localNode'],
+  find: ({ isHelperCompatible, localNode }, check) =>
+    findIncompatibleHelper(
+      { program: 'drbd-status', unit: HELPER_UNIT },
+      { isHelperCompatible, localNodeName: localNode },
+      check,
+    ),
 });
 
 /** Fails when DRBD is configured on the local node, but its kernel has no suitable module. */

@@ -45,8 +45,8 @@ const EXCEEDED_LIMIT: ExceededInputLimit = {
   blocksReboots: true,
 };
 
-/** The state of DRBD in a status file, or the fact that the file exceeds a limit. */
-type FileContent = DrbdState | 'tooLarge';
+/** The state of DRBD in a status file, or the fact that it exceeds a limit or has an unknown format. */
+type FileContent = DrbdState | 'tooLarge' | 'incompatible';
 
 /** The most recently parsed status file, and the ways to recognize the same content again. */
 interface CachedFile {
@@ -166,6 +166,12 @@ export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWith
 
 type ParsedFile = Pick<CachedFile, 'content' | 'contentHash' | 'helperDigest'>;
 
+const INCOMPATIBLE_FILE: ParsedFile = {
+  content: 'incompatible',
+  contentHash: '',
+  helperDigest: undefined,
+};
+
 /**
  * Parses the status file, or returns `previous` if the helper's digest is unchanged. Returns
  * undefined if the helper has not finished writing, or starts to write meanwhile.
@@ -180,6 +186,7 @@ function parseUnlessIncomplete(
   try {
     const frame = readDrbdStatusFileFrame(descriptor, sizeBytes);
     if (frame === undefined) return undefined;
+    if (frame.startOffset === undefined) return INCOMPATIBLE_FILE;
     if (frame.digest !== undefined && frame.digest === previous?.helperDigest)
       return previous;
     const isUnchanged = (): boolean =>

@@ -1,18 +1,24 @@
 import { readSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
+import { isKnownHelperFormat } from '../helper-format.ts';
 import type { DrbdsetupResourceJson } from './helper-output.ts';
 
 /** The file is read in pieces of this size. Its end marker lies within the last one. */
 const PIECE_BYTES = 64 * 1024;
 /** The most JSON that is parsed at once. One resource needs about 2 KB for each volume. */
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
-const TIMESTAMP_LINE_BYTES = 64;
+/** Enough for the lines with the timestamp and the format, and the start of the JSON. */
+const HEAD_BYTES = 64;
+/** Matches the lines before the JSON, and captures the format number. */
+const HEADER = /^\d+\n(?:format (\d+)\n)?(?=\[)/;
 /** The comma before an object that starts with the key `name`, as each resource does. */
 const RESOURCE_SEPARATOR = /,(?=\s*\{\s*"name")/g;
 
 /** What the first and last lines say about a completely written file of drbd-status. */
 export interface DrbdStatusFileFrame {
   readonly timestamp: string;
+  /** The position at which the JSON begins. Undefined if the file has an unknown format. */
+  readonly startOffset: number | undefined;
   /** The position in the file at which the JSON ends. */
   readonly endOffset: number;
   /** A hash of the status without its I/O counters. Only large files have one. */
@@ -27,7 +33,7 @@ export function readDrbdStatusFileFrame(
   descriptor: number,
   sizeBytes: number,
 ): DrbdStatusFileFrame | undefined {
-  const head = readBytes(descriptor, 0, TIMESTAMP_LINE_BYTES).toString();
+  const head = readBytes(descriptor, 0, HEAD_BYTES).toString();
   const [timestamp = ''] = head.split('\n', 1);
   const tailOffset = Math.max(0, sizeBytes - PIECE_BYTES);
   const tail = readBytes(descriptor, tailOffset, sizeBytes - tailOffset);
@@ -36,35 +42,32 @@ export function readDrbdStatusFileFrame(
   if (timestamp === '' || markerIndex < 0) return undefined;
   const trailer = tail.toString('utf8', markerIndex).slice(marker.length);
   const digest = /^digest (\w+)\n/.exec(trailer)?.[1];
-  return { timestamp, endOffset: tailOffset + markerIndex, digest };
+  const header = HEADER.exec(head);
+  const startOffset =
+    header && isKnownHelperFormat(header[1]) ? header[0].length : undefined;
+  return { timestamp, startOffset, endOffset: tailOffset + markerIndex, digest };
 }
 
 /**
  * Decodes the resources in the file that drbd-status writes, and passes them to `onResource`.
  * It works in batches, because the JSON of thousands of resources would not fit into the heap.
- * Lines before the JSON are skipped. Throws if the JSON is missing or malformed.
+ * Throws if the format is unknown, or the JSON is malformed.
  */
 export function forEachResourceInDrbdStatusFile(
   descriptor: number,
-  { endOffset }: DrbdStatusFileFrame,
+  { startOffset, endOffset }: DrbdStatusFileFrame,
   onResource: (resource: DrbdsetupResourceJson) => void,
 ): void {
+  if (startOffset === undefined) throw new Error('Unknown format');
   const decoder = new StringDecoder();
-  let hasJson = false;
   let pending = '';
-  for (let offset = 0; offset < endOffset; offset += PIECE_BYTES) {
+  for (let offset = startOffset; offset < endOffset; offset += PIECE_BYTES) {
     const length = Math.min(PIECE_BYTES, endOffset - offset);
     pending += decoder.write(readBytes(descriptor, offset, length));
-    if (!hasJson) {
-      const start = pending.indexOf('\n[');
-      hasJson = start >= 0;
-      pending = pending.slice(hasJson ? start + 1 : -1);
-    }
     if (pending.length > MAX_BATCH_CHARACTERS) throw new Error('Oversized resource');
-    if (hasJson && offset + length < endOffset)
+    if (offset + length < endOffset)
       pending = decodeCompleteResources(pending, onResource);
   }
-  if (!hasJson) throw new Error('No JSON');
   for (const resource of JSON.parse(pending)) onResource(resource);
 }
 

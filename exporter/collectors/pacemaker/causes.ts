@@ -51,7 +51,6 @@ export const SIMULATED_OBSTACLE_KINDS = [
  */
 export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
   'fencingFailed',
-  'helperOutdated',
   'hostMaintenance',
   'noDeviceForNode',
   'noOtherNode',
@@ -496,11 +495,6 @@ export function describeSingleObstacle(
       );
     case 'simulationLimit':
       return readOnly(detail, SHOW_SCORES);
-    case 'helperOutdated':
-      return readOnly(
-        'pacemaker-status is older than the exporter, and does not report whether the stop is intentional',
-        'systemctl cat corosync-exporter-pacemaker',
-      );
     case 'noNode':
     case 'unrecognized':
       return readOnly('Pacemaker finds no eligible node', SHOW_SCORES);

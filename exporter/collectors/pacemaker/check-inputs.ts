@@ -76,8 +76,6 @@ export const pacemakerCheckInputs: CheckInputReaders<
   },
   simulation: ({ pacemaker }) =>
     deriveFromStatus(pacemaker, (state) => !state.isSimulationPending || undefined),
-  currentHelper: ({ pacemaker }) =>
-    deriveFromStatus(pacemaker, (state) => !state.isHelperOutdated || undefined),
   localPrediction: ({ peerReports, localId = 0 }) =>
     peerReports[localId]?.blockedResources,
   attributeSelection: ({ settings }) => settings?.selectsAttributes || NOT_APPLICABLE,

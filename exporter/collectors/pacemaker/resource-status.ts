@@ -111,10 +111,10 @@ export const isUnableToRun = (
 
 /**
  * Whether the reason for a stopped resource is only a placeholder, because the simulation is
- * still running or pacemaker-status is too old to provide one.
+ * still running.
  */
 export const isAwaitingSimulationResult = ({ kind }: ResourceObstacle): boolean =>
-  kind === 'simulationPending' || kind === 'helperOutdated';
+  kind === 'simulationPending';
 
 /** Returns the reason why a resource is unavailable, blocked or failed. */
 export function findWhyResourceIsDown(
@@ -142,7 +142,6 @@ export function findWhyResourceIsDown(
   if (known) return known;
   if (state.exceededSimulationLimit)
     return { kind: 'simulationLimit', detail: state.exceededSimulationLimit };
-  if (state.isHelperOutdated) return { kind: 'helperOutdated' };
   // The simulation takes a former primary for serving until it has stopped, and gives no cause.
   const isChanging =
     state.isSimulationPending || active.some(({ stopping }) => stopping);

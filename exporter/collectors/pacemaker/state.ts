@@ -82,11 +82,6 @@ export interface PacemakerState {
    * exceeded. If it is set, `isSimulationPending` is true, and waiting does not help.
    */
   readonly exceededSimulationLimit?: string | undefined;
-  /**
-   * True if the installed pacemaker-status is from an older release that publishes no
-   * simulation results.
-   */
-  readonly isHelperOutdated?: boolean;
   /** Fencing is enabled (`stonith-enabled` or `fencing-enabled`). */
   readonly fencingEnabled: boolean;
   /** Pacemaker relies on an isolated node to reset itself (`stonith-watchdog-timeout`). */

@@ -1,8 +1,12 @@
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import { CorosyncExporterHelperMissing } from '../common-checks.ts';
+import {
+  CorosyncExporterHelperMissing,
+  CorosyncExporterHelperOutdated,
+} from '../common-checks.ts';
 import { findMissingStatusHelper } from '../daemon.ts';
+import { findIncompatibleHelper } from '../helper-problems.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../inhibitors.ts';
 import {
   findGuestsNotRestartedAfterNodeFailure,
@@ -92,6 +96,18 @@ export const ProxmoxHelperMissing = defineCheck({
   uses: ['groups', 'configuration', 'localId'],
   find: (inputs, check) =>
     findMissingStatusHelper(PMXCFS_DAEMON_IDENTIFIERS, inputs, check),
+});
+
+/** Fails when the exporter does not understand the output of proxmox-status. */
+export const ProxmoxHelperOutdated = defineCheck({
+  ...CorosyncExporterHelperOutdated,
+  needs: ['isHelperCompatible', 'localNodeName'],
+  find: (inputs, check) =>
+    findIncompatibleHelper(
+      { program: 'proxmox-status', unit: PMXCFS_DAEMON_IDENTIFIERS.helper },
+      inputs,
+      check,
+    ),
 });
 
 /** Fails when pmxcfs on the local node no longer synchronizes with the other nodes. */

@@ -39,7 +39,7 @@ function listSubjects({
 }: CorosyncStateWithProxmox): readonly string[] | undefined {
   return listSubjectsOfComponent(
     proxmox,
-    [PMXCFS_DAEMON_IDENTIFIERS.name, 'Proxmox VE status'],
+    [PMXCFS_DAEMON_IDENTIFIERS.name, 'proxmox-status', 'Proxmox VE status'],
     ({ queuedGuests = [], storageIds = [] }) => [...queuedGuests, ...storageIds],
   );
 }

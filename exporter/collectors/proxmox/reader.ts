@@ -10,6 +10,7 @@ import { groupBy } from '../../util/group-by.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import { classifyDaemonWithoutStatus, detectDaemon } from '../daemon.ts';
+import { isKnownHelperFormat } from '../helper-format.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { ProxmoxGuestsOutsideHaDown } from './checks.ts';
 import {
@@ -54,7 +55,10 @@ const EMPTY_MEMBERS_SECTION = /^\d+\n==> \.members\n\n==> /;
 /** Matches the output of proxmox-status while it cannot read a file, and captures the error. */
 const UNREADABLE_SECTION = /^\d+\n==> unreadable\n(.*)/;
 
-type ReadFailure = 'silent' | 'absent' | 'tooLarge';
+/** Matches the last section of the output of proxmox-status, and captures the format number. */
+const FORMAT_SECTION = /\n==> format\n(.*)\n==> \d+$/;
+
+type ReadFailure = 'silent' | 'absent' | 'incompatible' | 'tooLarge';
 
 /**
  * Reads the state of Proxmox VE HA from the file that the helper proxmox-status publishes.
@@ -70,7 +74,7 @@ export class ProxmoxHaStatusReader
   #lastCluster: CorosyncState | undefined;
   /**
    * The content of the status file that proxmox-status publishes, from the last read that
-   * found it completely written. Empty if the file is stale.
+   * found it completely written. Empty if the file is stale, or has an unknown format.
    */
   #text = '';
   #lastState: ProxmoxState | undefined;
@@ -166,9 +170,10 @@ export class ProxmoxHaStatusReader
 
   /**
    * Reads the HA state from the file that the helper proxmox-status publishes. Returns
-   * `absent` if the file is missing or access is denied, and `silent` if it is stale or
-   * unusable. `members` are the IDs of the Corosync members. The result is only current on a
-   * node with quorum, because /etc/pve is read-only without it.
+   * `absent` if the file is missing or access is denied, `incompatible` if its format is
+   * unknown, and `silent` if it is stale or unusable. `members` are the IDs of the Corosync
+   * members. The result is only current on a node with quorum, because /etc/pve is read-only
+   * without it.
    */
   read(members: readonly number[] = []): ProxmoxState | ReadFailure {
     const state = this.#readWithoutEvents(members);
@@ -196,6 +201,10 @@ export class ProxmoxHaStatusReader
       const isExpired = Date.now() - mtimeMs > MAX_FILE_AGE_MS;
       if (!isExpired && size > MAX_FILE_MIB * 1024 * 1024) return 'tooLarge';
       const text = isExpired ? '' : readFileSync(this.#path, 'utf8');
+      if (!isKnownHelperFormat(FORMAT_SECTION.exec(text.slice(-64))?.[1])) {
+        this.#text = '';
+        return 'incompatible';
+      }
       // The helper writes in place. A complete file starts and ends with the same timestamp.
       if (isExpired || text.endsWith(`\n==> ${getTimestamp(text)}`)) this.#text = text;
       return this.#parse(this.#text, members.join());

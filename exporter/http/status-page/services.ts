@@ -17,6 +17,7 @@ const MAX_EXPANDED_SERVICES = 10;
 
 const NO_STATUS_TEXTS: Readonly<Record<NoStatusReason, string>> = {
   unwatched: 'is not monitored on this node',
+  incompatible: 'has a helper of another release on this node',
   silent: 'does not report its status on this node',
   outdated: 'has no current status on this node',
 };

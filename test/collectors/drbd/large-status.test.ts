@@ -47,7 +47,7 @@ test('a file of many pieces yields every resource, whatever its names and layout
   );
   const inputs = fc.tuple(fc.array(name, { minLength: 1 }), fc.nat(70_000), fc.nat(2));
   await fc.assert(
-    fc.property(inputs, ([someNames, preambleLength, indent]) => {
+    fc.property(inputs, ([someNames, paddingLength, indent]) => {
       const names = Array.from(
         { length: 200 },
         (_, i) => `${i}${someNames[i % someNames.length]}`,
@@ -58,7 +58,8 @@ test('a file of many pieces yields every resource, whatever its names and layout
         return { ...resource, other: [{ name: 'a' }, { name: 'b' }] };
       });
       const json = JSON.stringify(resources, undefined, indent);
-      writeHelperOutput(`${'s'.repeat(preambleLength)}\n${json}`);
+      // The padding moves the boundaries of the pieces.
+      writeHelperOutput(`[${' '.repeat(paddingLength)}${json.slice(1)}`);
       const { drbd } = readClusterState();
       expect(drbd.status?.resources.map((each) => each.name)).toEqual(names);
     }),

@@ -66,7 +66,7 @@ test('arbitrary names, states and numbers produce well-formed output', async () 
   await fc.assert(
     fc.property(change, ([{ 0: old, index }, value]) => {
       const rest = valid.slice(index + old.length);
-      const output = `\n${valid.slice(0, index)}${JSON.stringify(value)}${rest}`;
+      const output = `${valid.slice(0, index)}${JSON.stringify(value)}${rest}`;
       expect(renderAllOutputs(output)).not.toMatch(/undefined|NaN|\[object/);
     }),
     runs,

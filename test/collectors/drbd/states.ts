@@ -37,7 +37,10 @@ export function writeHelperOutput(
   timestamp = 1_797_561_160,
 ): void {
   const text = typeof content === 'string' ? content : JSON.stringify(content);
-  writeFileSync(helperOutputFile, `${timestamp}\n${text}\n==> ${timestamp}\n`);
+  writeFileSync(
+    helperOutputFile,
+    `${timestamp}\nformat 1\n${text}\n==> ${timestamp}\n`,
+  );
 }
 
 /** Builds a snapshot of a cluster, by default on node1, that has this one DRBD resource. */

@@ -5,7 +5,7 @@ import type { Problem } from '../../../exporter/model/problem.ts';
 import { blocksReboot } from '../../../exporter/reboot/failing-checks.ts';
 import { buildCluster } from '../../support/states.ts';
 import { assess, formatIdentity } from './assess.ts';
-import { readRecordedXml } from './situation.ts';
+import { FORMAT_XML, readRecordedXml } from './situation.ts';
 
 /**
  * The recorded statuses of a database with two nodes, in their order:
@@ -60,7 +60,11 @@ async function replay(...steps: Step[]): Promise<readonly Problem[]> {
     const [phase, edit = (xml: string) => xml] =
       typeof step === 'string' ? [step] : step;
     const status = edit(readRecordedXml(`promotion-${phase}-status`));
-    files = { status, reasons: readRecordedXml(`promotion-${phase}-reasons`) };
+    files = {
+      format: FORMAT_XML,
+      status,
+      reasons: readRecordedXml(`promotion-${phase}-reasons`),
+    };
     vi.setSystemTime(`${/<last_update time="(.*?)"/.exec(status)?.[1]} UTC`);
     state = (await reader.report(buildCluster())).state.pacemaker?.status;
   }

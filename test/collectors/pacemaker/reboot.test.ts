@@ -170,7 +170,6 @@ test('an approval lists each interruption by its service, and the assumptions', 
 
 test.each([
   ['', 'PacemakerHelperVersionDiffers', true],
-  ['<reboot node="node1" complete="true"/>', 'PacemakerHelperVersionDiffers', true],
   [renderProof('<future/>'), 'PacemakerHelperVersionDiffers', true],
   [renderProof('', 'future'), 'PacemakerHelperVersionDiffers', true],
   [renderProof('', 'deferred'), 'PacemakerRebootSimulationRunning', false],
@@ -189,10 +188,9 @@ test.each([
   expect(decide(xml, {}, 'node2').yes).toBe(true);
 });
 
-test.each([
-  [{ exceededSimulationLimit: 'it is too large' }, 'PacemakerSimulationLimit'],
-  [{ isHelperOutdated: true }, 'PacemakerHelperVersionDiffers'],
-])('with %j, no node is proven', (changes, code) => {
+test('beyond the limit of the simulation, no node is proven', () => {
+  const changes = { exceededSimulationLimit: 'it is too large' };
+  const code = 'PacemakerSimulationLimit';
   const state = buildCluster({ pacemaker: buildPacemaker([], changes) });
   for (const node of ['node1', 'node2'])
     expect(judgeSimulation(state, node)).toMatchObject({ kind: 'unknown', code });

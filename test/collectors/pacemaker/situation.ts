@@ -32,16 +32,20 @@ export function getResource(
   return resource;
 }
 
+/** The content of the file format.xml. */
+export const FORMAT_XML = '<format number="1" />\n';
+
 /**
  * Creates fresh helper output with an empty configuration and no simulated causes. `read`
  * provides the text of the other files.
  */
 export const createHelperOutput =
   (read: (name: string) => string) =>
-  (name: string): StatusFileWithLiveness => ({
-    text: name === 'configuration' || name === 'reasons' ? '' : read(name),
-    ageMs: 0,
-  });
+  (name: string): StatusFileWithLiveness => {
+    if (name === 'format') return { text: FORMAT_XML, ageMs: 0 };
+    const text = name === 'configuration' || name === 'reasons' ? '' : read(name);
+    return { text, ageMs: 0 };
+  };
 
 /** Creates a reader that always reports the recorded status of a situation. */
 export const createRecordedReader = (situation: string): PacemakerStatusReader =>

@@ -89,7 +89,7 @@ export function formatHelperOutput(files: Files, nowSeconds = seconds()): string
     ...names.filter((name) => !isConfig(name)),
     ...new Set(['ha/resources.cfg', ...names.filter(isConfig)]),
   ].map((name) => `==> ${name}\n${files[name] ?? ''}\n`);
-  return `${nowSeconds}\n${parts.join('')}==> ${nowSeconds}`;
+  return `${nowSeconds}\n${parts.join('')}==> format\n1\n==> ${nowSeconds}`;
 }
 
 /** Publishes files as the helper would, and returns the snapshot that a new reader takes. */

@@ -11,8 +11,6 @@ export interface DerivedInputs extends ComponentCheckInputs<PacemakerState> {
   readonly noController: CheckInput<true>;
   /** pacemaker-status has simulated the current status. */
   readonly simulation: CheckInput<true>;
-  /** pacemaker-status is not older than the exporter. */
-  readonly currentHelper: CheckInput<true>;
   /** The helper publishes the failover prediction a moment after its other results. */
   readonly localPrediction: CheckInput<readonly string[]>;
   /** The setting `pacemaker.attributes` is set. */

@@ -7,7 +7,7 @@ import {
   CorosyncExporterHelperOutdated,
 } from '../../common-checks.ts';
 import { findMissingStatusHelper } from '../../daemon.ts';
-import { createOutdatedStatusHelperProblem } from '../../helper-problems.ts';
+import { findIncompatibleHelper } from '../../helper-problems.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
@@ -86,21 +86,16 @@ export const PacemakerHelperMissing = defineCheck({
     findMissingStatusHelper(PACEMAKER_DAEMON_IDENTIFIERS, inputs, check),
 });
 
-/** Fails when pacemaker-status is from an older release than the exporter. */
+/** Fails when the exporter does not understand the output of pacemaker-status. */
 export const PacemakerHelperOutdated = defineCheck({
   ...CorosyncExporterHelperOutdated,
-  needs: ['status', 'localNodeName'],
-  find: ({ status, localNodeName }, check) =>
-    status.isHelperOutdated
-      ? [
-          createOutdatedStatusHelperProblem(
-            'pacemaker-status',
-            PACEMAKER_DAEMON_IDENTIFIERS.helper,
-            localNodeName,
-            check,
-          ),
-        ]
-      : [],
+  needs: ['isHelperCompatible', 'localNodeName'],
+  find: (inputs, check) =>
+    findIncompatibleHelper(
+      { program: 'pacemaker-status', unit: PACEMAKER_DAEMON_IDENTIFIERS.helper },
+      inputs,
+      check,
+    ),
 });
 
 /** Fails when `pacemaker.attributes` selects no node attribute and no cluster option. */

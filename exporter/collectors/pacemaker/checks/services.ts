@@ -26,11 +26,9 @@ export const PacemakerResourceDown = defineCheckVariants(
       kind: 'harmful',
       permanent: false,
     },
+    // The simulation is not needed: a running resource passes, and a stopped one is reported
+    // as moving meanwhile, which suppresses this check for that resource alone.
     needs: ['serviceProblems'],
-    // An old helper cannot tell a resource that is down from one that was disabled. The
-    // simulation is not needed: a running resource passes, and a stopped one is reported as
-    // moving meanwhile, which suppresses this check for that resource alone.
-    needsToResolve: ['currentHelper'],
     find: ({ serviceProblems }) => serviceProblems,
   },
   {

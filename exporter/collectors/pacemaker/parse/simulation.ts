@@ -61,8 +61,7 @@ const readCause = ({ attributes }: XmlElement): ResourceObstacle => ({
 export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[] =>
   parseXml(xml)
     .filter(
-      ({ tagName }) =>
-        !['reason', 'reboot', 'proof', 'limit', 'database'].includes(tagName),
+      ({ tagName }) => !['reason', 'proof', 'limit', 'database'].includes(tagName),
     )
     .map(({ tagName, attributes: { resource, node, other } }) => ({
       ...readKind(tagName, SIMULATED_RESOURCE_RISK_KINDS),

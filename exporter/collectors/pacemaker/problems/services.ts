@@ -95,7 +95,6 @@ function findServiceProblem(
         },
       );
     case 'failoverUnknown':
-    case 'stoppedForUnknownReason':
       // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
       // that has failed. Unknown votes are no fault, as in CorosyncQuorumMarginUnknown.
       return createProblem(

@@ -23,6 +23,7 @@ const REFRESH_TIMEOUT_MS = 4_000;
 /**
  * Reads one XML file of the helper pacemaker-status, or returns undefined if it is missing:
  *
+ * - `format`: the number of the format that the other files have.
  * - `status`: the output of crm_mon(8).
  * - `configuration`: the CIB's configuration section, without secrets.
  * - `reasons`: why resources do not run, and the other findings of the simulation.
@@ -30,7 +31,7 @@ const REFRESH_TIMEOUT_MS = 4_000;
  * - `savedCib`: whether the CIB on disk asks for a service to run.
  */
 export type PacemakerStatusFileReader = (
-  name: 'status' | 'configuration' | 'reasons' | 'losses' | 'savedCib',
+  name: 'format' | 'status' | 'configuration' | 'reasons' | 'losses' | 'savedCib',
 ) => StatusFileWithLiveness | undefined;
 
 /**
@@ -70,6 +71,7 @@ export function createStatusFileReader(
   const watchStatus = onChange && createOneShotWatcher(statusPath, onChange);
   const open = (file: string) => createCachedReader(join(directory, file));
   const readers = {
+    format: open('format.xml'),
     status: open('status.xml'),
     configuration: open('configuration.xml'),
     reasons: open('reasons.xml'),

@@ -13,6 +13,7 @@ import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
 import { Cib } from '../parse/cib.ts';
 import { parsePacemakerStatus } from '../parse/crm-mon.ts';
 import { removeExitReasonsFromXml } from '../parse/exit-reasons.ts';
+import { isCompatibleOutput } from '../parse/format.ts';
 import { parseSavedServices } from '../parse/settings.ts';
 import {
   describeExceededSimulationLimit,
@@ -67,6 +68,7 @@ export class PacemakerStatusReader
   readonly #requestRefresh: () => Promise<boolean>;
   readonly #readSettings: () => PacemakerSettingsReport;
   readonly #filterXml: (xml: string) => string;
+  readonly #isCompatible = memoizeLast(isCompatibleOutput);
   readonly #parse = memoizeLast(this.#parseFiles.bind(this));
   readonly #parseConfiguration = memoizeLast((xml: string) => new Cib(xml));
   readonly #predictFailover = memoizeLast(
@@ -117,6 +119,11 @@ export class PacemakerStatusReader
       };
     }
     const status = this.#readStatus(corosync);
+    const reasons = status && this.#readFile('reasons')?.text;
+    if (status && !this.#isCompatible(this.#readFile('format')?.text, reasons)) {
+      this.#changes.update(undefined, corosync.time);
+      return { state: { pacemaker: createReading('incompatible') } };
+    }
     const configuration = status && this.#readFile('configuration');
     const isTooLarge = status?.isTooLarge || configuration?.isTooLarge;
     if (status && isTooLarge && isStatusCurrent(status, corosync))
@@ -125,7 +132,7 @@ export class PacemakerStatusReader
         exceededLimit: EXCEEDED_LIMIT,
       };
     const reading = status
-      ? createReading(this.#readState(status, configuration?.text, corosync))
+      ? createReading(this.#readState(status, configuration?.text, reasons, corosync))
       : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
     const state = reading.status;
     const changes = this.#changes.update(state, Date.now());
@@ -185,6 +192,7 @@ export class PacemakerStatusReader
   #readState(
     status: StatusFileWithLiveness,
     configuration: string | undefined,
+    reasons: string | undefined,
     corosync: CorosyncState,
   ): PacemakerState | 'silent' {
     if (!isStatusCurrent(status, corosync)) return 'silent';
@@ -193,11 +201,7 @@ export class PacemakerStatusReader
       findControllerGroup(corosync.groups)?.pids ?? {},
       corosync,
     );
-    const state = this.#parse(
-      status.text,
-      configuration,
-      this.#readFile('reasons')?.text,
-    );
+    const state = this.#parse(status.text, configuration, reasons);
     if (state) this.#controllers.observeStatus(state);
     // Until Pacemaker has joined the cluster, it reports every node as offline.
     const hasJoined = state?.nodes.some(({ id, online }) => online && id === localId);
@@ -228,7 +232,6 @@ export class PacemakerStatusReader
       ...state,
       isSimulationPending: true,
       exceededSimulationLimit: describeExceededSimulationLimit(reasons ?? ''),
-      isHelperOutdated: reasons === undefined,
     };
   }
 

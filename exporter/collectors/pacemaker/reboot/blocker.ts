@@ -132,7 +132,6 @@ function judgeSimulation(
   const { name, id } = question.node;
   if (state.exceededSimulationLimit)
     return refuseForLimit(name, state.exceededSimulationLimit);
-  if (state.isHelperOutdated) return refuseForOtherHelper(name, 'older');
   // The helper publishes the failover prediction a moment after its other results.
   const ownReport = id === localId ? peerReports[localId] : undefined;
   const lacksPrediction = ownReport && ownReport.blockedResources === undefined;

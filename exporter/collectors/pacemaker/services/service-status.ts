@@ -45,11 +45,10 @@ export type ServiceStatusKind =
   // Pacemaker is working on it.
   | 'starting'
   | 'moving'
-  // It is not serving, intentionally or for an unknown reason.
+  // It is intentionally not serving.
   | 'disabled'
   | 'stoppedIntentionally'
   | 'unpromotedIntentionally'
-  | 'stoppedForUnknownReason'
   // It is running, and the kind says whether it could fail over.
   | 'ready'
   | 'notReady'
@@ -154,8 +153,6 @@ function findFault(
   // The service may be between its stop on one node and its start on another.
   if (cause.kind === 'simulationPending')
     return findRunningStop(service) ?? createStatus('moving', cause);
-  if (cause.kind === 'helperOutdated')
-    return createStatus('stoppedForUnknownReason', cause);
   const kind = classifyFault(resource, service, state);
   return {
     ...createStatus(kind, cause),

@@ -41,7 +41,6 @@ export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
   disabled: { level: 'off', text: 'disabled' },
   stoppedIntentionally: { level: 'off', text: 'stopped intentionally' },
   unpromotedIntentionally: { level: 'off', text: 'unpromoted intentionally' },
-  stoppedForUnknownReason: { level: 'unknown', text: 'not running' },
   ready: { level: 'good', text: 'can fail over', failover: 'ready' },
   notReady: { level: 'warning', text: 'cannot fail over', failover: 'notReady' },
   pinned: { level: 'off', text: 'pinned to its node', failover: 'pinned' },
