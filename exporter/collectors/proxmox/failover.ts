@@ -1,7 +1,9 @@
 import { SHOW_VOTES_COMMAND } from '../../model/problem.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatReplicationStatusCommand } from './commands.ts';
+import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
+import { hasUnjudgedReplica } from './queries.ts';
 import {
   type HaStateForRecoverySimulation,
   simulateRecoveryAfterNodeFailure,
@@ -69,6 +71,13 @@ const UNKNOWN_QUORUM: GuestRecoveryBlocker = {
   isQuorumUnknown: true,
 };
 
+const UNJUDGED_REPLICA: GuestRecoveryBlocker = {
+  kind: 'unknown',
+  cause:
+    "proxmox-status is older than the exporter, and does not report whether the replicas are on schedule. Copy or install the helper of the exporter's release",
+  command: `systemctl cat ${PMXCFS_DAEMON_IDENTIFIERS.helper}`,
+};
+
 const simulateEachNode = memoizeByIdentityAndDeepEquality(
   (
     guests: readonly HaGuest[],
@@ -76,6 +85,7 @@ const simulateEachNode = memoizeByIdentityAndDeepEquality(
   ): GuestFailoverPredictions => {
     const input = { ...cluster, guests };
     const blockers = new Map<string, GuestRecoveryBlocker | undefined>();
+    const unjudged = new Set(guests.filter(hasUnjudgedReplica).map(({ id }) => id));
     for (const { name } of cluster.nodes) {
       const keepsQuorum = keepsQuorumWithout.get(name);
       const fallback = keepsQuorum === undefined ? UNKNOWN_QUORUM : undefined;
@@ -84,7 +94,7 @@ const simulateEachNode = memoizeByIdentityAndDeepEquality(
         input,
         keepsQuorum !== false,
       ))
-        blockers.set(id, blocker ?? fallback);
+        blockers.set(id, blocker ?? (unjudged.has(id) ? UNJUDGED_REPLICA : fallback));
     }
     return { input, blockers };
   },

@@ -166,7 +166,8 @@ function checkReplicas(
   { name }: NodeDependentGuestOption,
   { vmid, node, getReplication }: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] | undefined {
-  const { targets, staleReplicas, hasNeverSucceeded } = getReplication(vmid, node);
+  const { targets, staleReplicas, hasUnjudgedReplica, hasNeverSucceeded } =
+    getReplication(vmid, node);
   const command = formatReplicationStatusCommand(node);
   if (hasNeverSucceeded)
     return [{ cause: 'replication has never succeeded', command, allowedNodes: [] }];
@@ -178,6 +179,7 @@ function checkReplicas(
       command,
       allowedNodes: targets,
       usesReplication: true,
+      hasUnjudgedReplica,
     },
     ...staleReplicas.map(({ node: target, ageMinutes, isDisabled }) => ({
       cause: `the replica on ${target} is ${formatAge(ageMinutes)} old`,

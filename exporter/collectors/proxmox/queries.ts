@@ -57,3 +57,7 @@ export function countGuestsByNodeName(
   for (const { node } of guests) counts[node] = (counts[node] ?? 0) + 1;
   return counts;
 }
+
+/** Whether a guest depends on a replica that the local node should judge, but cannot. */
+export const hasUnjudgedReplica = ({ restrictions }: HaGuest): boolean =>
+  restrictions.some((each) => each.hasUnjudgedReplica);

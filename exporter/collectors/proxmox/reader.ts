@@ -26,6 +26,7 @@ import { createHaGuestListParser } from './parse/guests.ts';
 import { parseHaConfig } from './parse/ha-config.ts';
 import { splitOutputIntoPveFiles } from './parse/helper-output.ts';
 import { parseHaManagerAndLrmStatus } from './parse/manager-status.ts';
+import { hasUnjudgedReplica } from './queries.ts';
 import type { CorosyncStateWithProxmox, HaGuest, ProxmoxState } from './state.ts';
 
 /**
@@ -148,14 +149,16 @@ export class ProxmoxHaStatusReader
       .filter(({ isReady }) => !isReady)
       .map(({ guest }) => guest);
     // Without HA guests, this is left to Pacemaker, which can run on the same node.
-    const notReady = proxmox.guests.length > 0 ? unready : undefined;
+    // A peer takes the replicas of a guest that the list omits for current.
+    const hasPrediction =
+      proxmox.guests.length > 0 && !proxmox.guests.some(hasUnjudgedReplica);
     return {
       state,
       events: proxmox.events,
       changes: previous && listStatusChanges(previous, proxmox, Date.now()),
       eventClockNodeName: proxmox.master,
       servicesByNode: places,
-      blockedResources: notReady,
+      blockedResources: hasPrediction ? unready : undefined,
     };
   }
 

@@ -201,6 +201,8 @@ export interface PlacementRestriction extends CauseAndSuggestedCommand {
    * nodes with a replica. Only the guest's own node knows whether those replicas are current.
    */
   readonly usesReplication?: boolean;
+  /** With `usesReplication`: the guest is local, but it is unknown whether a replica is current. */
+  readonly hasUnjudgedReplica?: boolean;
   /** The restriction can end without the operator, as when a replica catches up. */
   readonly mayPass?: boolean;
   /**

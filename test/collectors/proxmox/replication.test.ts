@@ -1,5 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
@@ -9,7 +10,16 @@ import {
   startProxmoxHelper,
 } from '../../helpers/proxmox-status.ts';
 import { pythonTest as test } from '../../support/python.ts';
-import { assess, file, seconds, started, status } from './pve.ts';
+import { buildCluster } from '../../support/states.ts';
+import {
+  assess,
+  type Files,
+  file,
+  formatHelperOutput,
+  seconds,
+  started,
+  status,
+} from './pve.ts';
 
 test('a replica allows failover if it exists and is kept up to date', async () => {
   const day = 86_400;
@@ -103,16 +113,18 @@ test('the helper publishes the schedule, and the age in minutes', async () => {
   expect(outcome.get('vm:100')?.cause).toBe('the replica on node3 is 7 hours old');
 });
 
-/** Finds the problems of a guest on node1 whose job for node3 has these properties and this result. */
+/** Builds a guest on node1 whose job for node3 has these properties and this result. */
+const buildFiles = (properties: string, result: string): Files => ({
+  ...status({ 'vm:100': started('node1') }),
+  'ha/resources.cfg': 'vm: 100\n',
+  'storage.cfg': 'zfspool: tank\n',
+  'replication.cfg': `local: 100-0\n\ttarget node2\nlocal: 100-1\n\ttarget node3\n\t${properties}\n`,
+  replicas: `node1\n100 node2 0 good 5\n100 node3 ${result}`,
+  '100.conf': 'scsi0: tank:vm-100-disk-0',
+});
+
 const findProblems = (properties: string, result: string) =>
-  assess({
-    ...status({ 'vm:100': started('node1') }),
-    'ha/resources.cfg': 'vm: 100\n',
-    'storage.cfg': 'zfspool: tank\n',
-    'replication.cfg': `local: 100-0\n\ttarget node2\nlocal: 100-1\n\ttarget node3\n\t${properties}\n`,
-    replicas: `node1\n100 node2 0 good 5\n100 node3 ${result}`,
-    '100.conf': 'scsi0: tank:vm-100-disk-0',
-  }).problems;
+  assess(buildFiles(properties, result)).problems;
 
 test('a replica is too old after three intervals of its job, whatever its last result', () => {
   const cases = [
@@ -128,7 +140,6 @@ test('a replica is too old after three intervals of its job, whatever its last r
     ['schedule monthly', '92 good 132480', undefined],
     ['schedule monthly', '93 good 133920', '93 days'],
     // The helper of release 2.0.0 publishes neither the schedule nor the minutes.
-    ['', '6 good', undefined],
     ['', '1 failed', '1 day'],
   ] as const;
   for (const [properties, result, age] of cases)
@@ -149,4 +160,23 @@ test("an old replica refuses the reboot of the guest's node, for good only if th
   expect(findProblems('disable', '0 good 360')).toMatchObject([
     { ...refusal, rebootRefusal: { permanent: true } },
   ]);
+});
+
+test.each(['0 good', '40 good', '0 failed'])(
+  'with the helper of release 2.0.0, a replica that is "%s" leaves the failover unknown',
+  (result) => {
+    expect(findProblems('', result)).toMatchObject([
+      { check: { id: 'ProxmoxFailoverUnknown' }, blocksRebootOf: ['node1'] },
+    ]);
+  },
+);
+
+test.each([
+  ['0 good 5', []],
+  ['0 good', undefined],
+])('for a replica that is "%s", the peers get the list %j', (result, list) => {
+  writeFileSync(file, formatHelperOutput(buildFiles('', result)));
+  const report = new ProxmoxHaStatusReader(file).report(buildCluster());
+  expect(report.state.proxmox?.status).toBeDefined();
+  expect(report.blockedResources).toEqual(list);
 });

@@ -23,6 +23,8 @@ export interface GuestReplicationStatus {
   readonly targets: readonly string[];
   /** The replicas that are older than the schedules of their jobs allow. */
   readonly staleReplicas: readonly Replica[];
+  /** A replica may be stale. The helper of release 2.0.0 does not publish enough to tell. */
+  readonly hasUnjudgedReplica: boolean;
   /** Jobs are configured, but none has ever succeeded. */
   readonly hasNeverSucceeded: boolean;
 }
@@ -31,7 +33,8 @@ interface Replica {
   readonly node: string;
   /** The time since the last sync. NaN if the job has never succeeded. */
   readonly ageMinutes: number;
-  readonly isStale: boolean;
+  /** Undefined if that is unknown. */
+  readonly isStale: boolean | undefined;
   /** The job is disabled, so the replica will not catch up. */
   readonly isDisabled: boolean;
 }
@@ -78,14 +81,14 @@ export function parseReplicationJobs(
           isWorking,
           hasSchedule,
         } = results.get(`${vmid} ${target}`) ?? {};
-        const isOverdue =
-          hasSchedule === true &&
-          ageMinutes >= limits.getOrInsertComputed(schedule, getStaleMinutes);
+        const isOverdue = hasSchedule
+          ? ageMinutes >= limits.getOrInsertComputed(schedule, getStaleMinutes)
+          : undefined;
         const isAbandoned = (isDisabled || !isWorking) && ageMinutes >= DAY_MINUTES;
         return {
           node: target,
           ageMinutes,
-          isStale: isOverdue || isAbandoned,
+          isStale: isAbandoned || isOverdue,
           isDisabled,
         };
       },
@@ -94,6 +97,7 @@ export function parseReplicationJobs(
     return {
       targets: existing.map((replica) => replica.node),
       staleReplicas: existing.filter(({ isStale }) => isStale),
+      hasUnjudgedReplica: existing.some(({ isStale }) => isStale === undefined),
       hasNeverSucceeded: configured.length > 0 && existing.length === 0,
     };
   };
