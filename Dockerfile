@@ -23,7 +23,7 @@ COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /build/package.json /usr/lib/corosync-exporter/
 COPY --from=build /build/node_modules /usr/lib/corosync-exporter/node_modules
 COPY --from=build /build/dist /usr/lib/corosync-exporter/dist
-COPY LICENSE /usr/lib/corosync-exporter/
+COPY LICENSE packaging/bug-report /usr/lib/corosync-exporter/
 
 # Numeric IDs, because Corosync on the host does not know the container's user names.
 USER 15405:15405

@@ -11,13 +11,16 @@ import { dirname, join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { HISTORY_FILE_NAME } from '../../exporter/formats/history-file.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
-import { readBugReportBlock } from '../support/manual.ts';
+import { readBugReportScript } from '../support/manual.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
-/** Runs the block of "Report a bug" on the given files, and returns the files of the report. */
-function createReport(files: Record<string, string | Buffer>): Record<string, string> {
+/** Runs the script on the given files, and returns the files of the report. */
+function createReport(
+  files: Record<string, string | Buffer>,
+  ...args: string[]
+): Record<string, string> {
   const root = mkdtempSync(join(tempDir, 'root-'));
   const programs = {
     'bin/corosync-exporter': `#!/bin/sh\n[ "$1" != --config.check ] || exec ${EXPORTER_PATH} "$@" --config.file=${root}/etc/exporter.yml`,
@@ -30,12 +33,13 @@ function createReport(files: Record<string, string | Buffer>): Record<string, st
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), content, { mode: 0o755 });
   }
-  const block = readBugReportBlock().replace(
+  const script = readBugReportScript().replace(
     /(\/etc|\/run|\/var\/lib)\/corosync-exporter/g,
     `${root}$1`,
   );
-  const directory = execFileSync('sh', ['-c', block], {
+  const directory = execFileSync('sh', ['-c', script, 'bug-report', ...args], {
     encoding: 'utf8',
+    stdio: 'pipe',
     env: { PATH: `${root}/bin:${process.env.PATH}`, TMPDIR: root, LANG: 'C.UTF-8' },
   }).replace('.tar.gz\n', '');
   return Object.fromEntries(
@@ -92,4 +96,29 @@ test('a report has only the error of an exporter.yml with the settings of web.ym
   const report = createReport({ 'etc/exporter.yml': 'basic_auth_users: {me: secret}' });
   expect(report['errors.txt']).toContain('exporter.yml:1: unknown setting');
   expect(listFilesWith('secret', report)).toEqual([]);
+});
+
+const PRINT_ARGUMENTS = '#!/bin/sh\necho "$@"';
+
+test.each([
+  [[], '--since=-3d', 'localhost:15405/metrics'],
+  [['10'], '--since=-10d', 'localhost:15405/metrics'],
+  [['3', '--cacert', 'ca.pem', 'URL'], '--since=-3d', '* --cacert ca.pem URL\n'],
+])('the arguments %j select the journal and the metrics', (args, since, request) => {
+  const report = createReport(
+    { 'bin/curl': PRINT_ARGUMENTS, 'bin/journalctl': PRINT_ARGUMENTS },
+    ...args,
+  );
+  expect(report['journal.txt']).toContain(since);
+  expect(report['metrics.txt']).toContain(request);
+});
+
+test('a report lacks the messages of curl, which can repeat a password', () => {
+  const files = { 'bin/curl': `${PRINT_ARGUMENTS} >&2` };
+  const report = createReport(files, '3', '--user', 'me:secret', 'URL');
+  expect(listFilesWith('secret', report)).toEqual([]);
+});
+
+test('an argument that is no number of days prints the usage', () => {
+  expect(() => createReport({}, '--help')).toThrow('Usage: bug-report [DAYS');
 });

@@ -18,7 +18,7 @@ import { getStatefulAgentPath, Pacemaker } from '../lab/pacemaker.ts';
 import { allowForDelay } from '../lab/processes.ts';
 import { Prometheus } from '../lab/prometheus.ts';
 import { PREDICTION_TIMEOUT_MS, startPacemakerHelper } from '../lab/services.ts';
-import { readBugReportBlock } from '../support/manual.ts';
+import { readBugReportScript } from '../support/manual.ts';
 import { listRoutes } from '../support/routes.ts';
 
 // Plants a marker in each place that can hold a secret, and searches all that leaves node1.
@@ -158,7 +158,7 @@ async function repeatFailure(): Promise<void> {
     .toMatch(/db failed on node1 and node2/);
 }
 
-/** Runs the block of the manual on node1, and returns the contents of its archive. */
+/** Runs the script of a bug report on node1, and returns the contents of its archive. */
 async function createBugReport(): Promise<string> {
   const directory = join(lab.directory, 'report');
   mkdirSync(directory, { recursive: true });
@@ -169,11 +169,11 @@ async function createBugReport(): Promise<string> {
     systemctl: '',
   }))
     writeFileSync(join(directory, name), `#!/bin/sh\n${script}`, { mode: 0o755 });
-  const block = readBugReportBlock()
+  const reportScript = readBugReportScript()
     .replaceAll('/var/lib/corosync-exporter', lab.node(1).stateDir)
     .replaceAll('/etc/corosync-exporter/exporter.yml', getConfigFilePath(lab, 1));
   const archive = await runOnNode1(
-    `export PATH=${directory}:$PATH TMPDIR=${directory}\n${block}`,
+    `exec 2>/dev/null; export PATH=${directory}:$PATH TMPDIR=${directory}\n${reportScript}`,
   );
   const report = await runOnNode1(`tar -xOf ${archive}`);
   for (const part of [

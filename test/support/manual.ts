@@ -21,7 +21,6 @@ export const listCommands = (text: string, pattern: RegExp): string[] =>
     ([, inline, line = '']) => inline ?? line,
   ).filter((command) => pattern.test(command));
 
-/** Returns the shell block of "Report a bug". */
-export const readBugReportBlock = (): string =>
-  /```sh\n(.*?)```/s.exec(readFileSync('docs/troubleshooting.md', 'utf8'))?.[1] ??
-  'false';
+/** Returns the script that creates a bug report, so that a test can replace the paths in it. */
+export const readBugReportScript = (): string =>
+  readFileSync('packaging/bug-report', 'utf8');

@@ -6,13 +6,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EXPORTER_PATH } from '../../lab/exporter.ts';
 import { findFreePort } from '../../support/free-port.ts';
-import { readBugReportBlock } from '../../support/manual.ts';
+import { listCommands } from '../../support/manual.ts';
 import { crashCorosync, exchangesReports, withCluster } from './cluster.ts';
 import { findFailure, readEvents } from './history.ts';
 import type { Machine } from './machine.ts';
 import { findPackage } from './releases.ts';
 import { assertMatch, run, step } from './steps.ts';
 
+const [COMMAND = 'false'] = listCommands(
+  readFileSync('docs/troubleshooting.md', 'utf8'),
+  /^\S+\/bug-report$/,
+);
 const DIRECTORY = '/etc/corosync-exporter';
 const PASSWORD = 'not-for-strangers';
 const HASH = '$2y$10$nbtoF12Nxwj5Ew.rubd05u9m76xKv1X590kPnzzH0sN7Pj1Yj9QZe';
@@ -153,8 +157,7 @@ async function checkReport(
   incident: RegExp,
   expected: Readonly<Record<string, RegExp>>,
 ): Promise<void> {
-  node.write('/pasted', readBugReportBlock());
-  const archive = node.sh('bash </pasted').trim();
+  const archive = node.sh(COMMAND).trim();
   const directory = mkdtempSync(join(tmpdir(), 'corosync-exporter-report-'));
   try {
     const copy = join(directory, 'archive');
