@@ -10,7 +10,7 @@ import { Lab } from '../lab/lab.ts';
 import { allowForDelay, collectOutput } from '../lab/processes.ts';
 import { Prometheus, WITH_TARGET_LABEL_NODE } from '../lab/prometheus.ts';
 
-// Follows docs/prometheus.md, for an operator who already has an ordinary Alertmanager, and
+// Follows docs/get-started.md, for an operator who already has an ordinary Alertmanager, and
 // gives all targets a label `node`.
 
 let lab: Lab;
@@ -39,7 +39,7 @@ test('the test alert of the installation guide reaches the receiver', async () =
     join(prometheus.configDirectory, 'alerts-test.yml'),
   );
   const [setLinks = 'false'] =
-    /sed -i .*(?=corosync\/\*)/.exec(readFileSync('docs/prometheus.md', 'utf8')) ?? [];
+    /sed -i .*(?=corosync\/\*)/.exec(readFileSync('docs/get-started.md', 'utf8')) ?? [];
   execFileSync('sh', ['-c', `${setLinks} alerts*`], {
     cwd: prometheus.configDirectory,
   });

@@ -1,4 +1,4 @@
-// The promises of "States and delays" in docs/alerting.md. Each must hold after any history of
+// The promises of "States and delays" in docs/alert-timing.md. Each must hold after any history of
 // results and restarts, with reads that are 1 to 60 seconds apart.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -82,7 +82,7 @@ test('every check and every link between the served pages of the manual has its 
     ]),
   );
   expect(links).toContainEqual(['runbooks', 'end-maintenance']);
-  expect(links).toContainEqual(['alerting', 'planned-work']);
+  expect(links).toContainEqual(['alert-timing', 'planned-work']);
   for (const [page, text] of Object.entries(pages))
     expect(text, page).not.toMatch(/\(<code>docs\/[^)]*md<\/code>\)/);
   for (const name of ['unknown', '%', '..%2Fdocs%2Falerts'])

@@ -9,7 +9,8 @@ import { listCommands, SERVED_DOCS } from '../support/manual.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { type Browser, launchBrowser, type Page } from '../ui-tools/browser.ts';
 
-const MANUAL = readFileSync('docs/prometheus.md', 'utf8');
+const GET_STARTED = readFileSync('docs/get-started.md', 'utf8');
+const PROMETHEUS_GUIDE = readFileSync('docs/prometheus.md', 'utf8');
 const ALERTS = [
   ...new Set([...allChecks.map(({ id }) => id), ...PROMETHEUS_ONLY_ALERTS]),
 ];
@@ -36,7 +37,7 @@ const runShell = (script: string): string =>
 
 /** Lists the links to the manual in some files, after the `sed` command of the manual. */
 function listLinks(files: string): string[] {
-  const [, expression] = /sed -i ('.*https.*') corosync/.exec(MANUAL) ?? [];
+  const [, expression] = /sed -i ('.*https.*') corosync/.exec(GET_STARTED) ?? [];
   const text = runShell(`sed ${expression} ${files} | grep node1:15405/docs`);
   const links = text
     .replaceAll('node1:15405', address)
@@ -78,7 +79,7 @@ test('the link of CorosyncProblem opens the entry of its check', async () => {
 });
 
 test('the copy of the pages for metrics-only has working links', async () => {
-  const commands = listCommands(MANUAL, /\/\*\.html/).join('\n');
+  const commands = listCommands(PROMETHEUS_GUIDE, /\/\*\.html/).join('\n');
   runShell(
     commands
       .replace('root@node1:/usr/libexec/corosync-exporter/', '')

@@ -43,12 +43,12 @@ export function createOrdinaryConfig(
 
 /** Creates the ordinary configuration, with the route that the manual says to add. */
 export function createConfigFromManual(): AlertmanagerConfig {
-  const manual = readFileSync('docs/prometheus.md', 'utf8');
+  const manual = readFileSync('docs/get-started.md', 'utf8');
   const route = Array.from(
     manual.matchAll(/```yaml\n(.*?)```/gs),
     ([, yaml = '']) => yaml,
   ).find((yaml) => yaml.includes('CorosyncQuorumLost'));
   if (route === undefined)
-    throw new Error('docs/prometheus.md has no route for CorosyncQuorumLost');
+    throw new Error('docs/get-started.md has no route for CorosyncQuorumLost');
   return createOrdinaryConfig(parse(route));
 }

@@ -19,7 +19,7 @@ test.skipIf(spawnSync('amtool', ['--version']).status !== 0).each([
 });
 
 test('the manual has the shipped route for the quorum alerts', () => {
-  const manual = readFileSync('docs/prometheus.md', 'utf8');
+  const manual = readFileSync('docs/get-started.md', 'utf8');
   const [documented] = parse(/```yaml\n(- matchers[^`]*)```/.exec(manual)?.[1] ?? '');
   const { routes: _, ...shipped } = route.routes[0];
   expect(documented).toEqual({
