@@ -1,5 +1,10 @@
-import { CorosyncNodeWithoutQuorum } from '../exporter/collectors/corosync/checks.ts';
-import * as checks from '../exporter/collectors/corosync/links/checks.ts';
+import { CorosyncNodeDroppingOut } from '../exporter/collectors/corosync/checks/drop-outs.ts';
+import {
+  CorosyncLinkMtuMismatch,
+  CorosyncLinkSlow,
+  CorosyncNetworkTrouble,
+} from '../exporter/collectors/corosync/checks/link-quality.ts';
+import { CorosyncNodeWithoutQuorum } from '../exporter/collectors/corosync/checks/quorum-loss.ts';
 import { DOCS_URL } from '../exporter/util/version.ts';
 import { nest } from '../scripts/generate/rule.ts';
 import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';
@@ -180,10 +185,10 @@ function countErrors(metric: string): Query {
 }
 
 const LINK_QUALITY_CHECKS = [
-  checks.CorosyncNetworkTrouble.node,
-  checks.CorosyncLinkSlow.node,
-  checks.CorosyncLinkMtuMismatch.node,
-  checks.CorosyncNodeDroppingOut,
+  CorosyncNetworkTrouble.node,
+  CorosyncLinkSlow.node,
+  CorosyncLinkMtuMismatch.node,
+  CorosyncNodeDroppingOut,
 ]
   .map(({ id }) => id)
   .join('|');

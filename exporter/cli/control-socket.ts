@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { WebConfigStatus } from '../config/reloading-web-config.ts';
 import {
@@ -18,6 +17,7 @@ import type {
 import { log } from '../util/log.ts';
 import type { NagiosCheckResult } from './check/check.ts';
 import type { CheckJsonV1 } from './check/json-v1.ts';
+import { EmptyReplyError, getControlSocketPath } from './control-socket-failure.ts';
 
 /** The requests that the running exporter accepts on its control socket, by name. */
 export interface ControlSocketHandlers {
@@ -41,16 +41,9 @@ export interface SettingsFileStatus {
   readonly file: string | undefined;
 }
 
-/** The exporter has closed the connection without a reply, as it does for an unknown request. */
-class EmptyReplyError extends Error {}
-
 /** How long a command waits for a reply on the control socket by default. */
 const DEFAULT_TIMEOUT_MS = 12_000;
 const LISTEN_RETRY_INTERVAL_MS = 10_000;
-
-/** Returns the path of the control socket, through which commands reach the exporter. */
-export const getControlSocketPath = (stateDirectory: string): string =>
-  join(stateDirectory, 'socket');
 
 /**
  * Listens on the Unix socket for local commands, which need no password or certificate. A
@@ -120,52 +113,4 @@ export async function sendControlRequest<Command extends keyof ControlSocketHand
   const reply = await text(socket);
   if (reply === '') throw new EmptyReplyError();
   return JSON.parse(reply);
-}
-
-/** Why a command could not reach the running exporter, and what to do about it. */
-export interface ControlSocketFailure {
-  /** Why the running exporter could not be reached, as a clause without a final period. */
-  readonly cause: string;
-  readonly command: string;
-}
-
-/** Why there is no control socket, if the setting `metrics-only` is on. */
-export const METRICS_ONLY_FAILURE: ControlSocketFailure = {
-  cause:
-    'metrics-only is set, so the exporter on this node has no control socket, event history or reboot lock',
-  command:
-    'less /etc/corosync-exporter/exporter.yml   # if you need them, remove metrics-only and restart the exporter',
-};
-
-/** Explains an error of `sendControlRequest()` to the operator. */
-export function explainControlSocketFailure(
-  stateDirectory: string,
-  error: unknown,
-  isMetricsOnly = false,
-): ControlSocketFailure {
-  const path = getControlSocketPath(stateDirectory);
-  if (error instanceof EmptyReplyError)
-    return {
-      cause:
-        'the running exporter gave no reply. It may be older than this command, and need a restart',
-      command: 'systemctl status corosync-exporter',
-    };
-  const { code } = error as NodeJS.ErrnoException;
-  if (code === 'EACCES')
-    return {
-      cause: `this user may not access ${path}`,
-      command: 'sudo -i   # then run the command again as root',
-    };
-  if (isMetricsOnly && (code === 'ENOENT' || code === 'ECONNREFUSED'))
-    return METRICS_ONLY_FAILURE;
-  const reasons =
-    'corosync-exporter is either not running, or was started with --metrics-only or without this state directory (STATE_DIRECTORY)';
-  const causes: Readonly<Record<string, string>> = {
-    ENOENT: `${path} does not exist, so ${reasons}`,
-    ECONNREFUSED: `no process listens on ${path}, so ${reasons}`,
-  };
-  return {
-    cause: causes[code ?? ''] ?? `corosync-exporter is not responding on ${path}`,
-    command: 'systemctl status corosync-exporter',
-  };
 }

@@ -1,10 +1,9 @@
 import type { ExporterConfig } from '../config/config.ts';
+import { type ControlSocketHandlers, sendControlRequest } from './control-socket.ts';
 import {
   type ControlSocketFailure,
-  type ControlSocketHandlers,
   explainControlSocketFailure,
-  sendControlRequest,
-} from './control-socket.ts';
+} from './control-socket-failure.ts';
 import { findDemoSocketDirectory } from './serve/demo-directory.ts';
 import {
   getStateDirectory,

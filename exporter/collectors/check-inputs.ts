@@ -1,7 +1,7 @@
 import { getLocalNodeName } from '../corosync/config.ts';
-import type { CorosyncState } from '../corosync/state.ts';
 import type { DeclaredInputs } from '../model/check-finder.ts';
 import type { ResourceManagerState } from '../model/service.ts';
+import type { CorosyncState } from './state.ts';
 
 /** The inputs that the checks of every collector can declare, besides the snapshot's fields. */
 interface CommonDerivedInputs {

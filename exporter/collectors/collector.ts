@@ -1,6 +1,5 @@
 import type { CorosyncDetailReaderFactory } from '../corosync/detail-reader.ts';
-import type { CorosyncState } from '../corosync/state.ts';
-import type { CheckDefinition } from '../model/check.ts';
+import type { Check } from '../model/check-finder.ts';
 import type { ComponentReading } from '../model/component.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
@@ -13,6 +12,7 @@ import type {
   ResourceManagerState,
 } from '../model/service.ts';
 import type { CheckInputReaders } from './check-inputs.ts';
+import type { CorosyncState } from './state.ts';
 
 /**
  * Monitors one component of the cluster, such as Pacemaker or DRBD. Apart from its reader,
@@ -24,7 +24,7 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
   readonly name: string;
   readonly metrics: readonly MetricDefinition<State>[];
   /** The health checks. Problems of equal severity are listed in this order. */
-  readonly checks: readonly CheckDefinition[];
+  readonly checks: readonly Check[];
   /** Computes the inputs of the checks that are not simply fields of the snapshot. */
   readonly checkInputs?: CheckInputReaders<State, Record<string, unknown>>;
   /**

@@ -3,10 +3,10 @@ import type { CorosyncFileAccess } from './client.ts';
 import type { CorosyncConfigReader } from './config-reader.ts';
 import type { MembershipTracker } from './membership.ts';
 import type { CorosyncSession } from './session.ts';
-import type { CorosyncState } from './state.ts';
+import type { LocalCorosyncSnapshot } from './state.ts';
 
 /** The optional parts of a snapshot, such as the links or the CPG groups. */
-export type CorosyncDetails = Partial<CorosyncState>;
+export type CorosyncDetails = Partial<LocalCorosyncSnapshot>;
 
 /**
  * A collector's reads from the local Corosync. They run after the probe and the

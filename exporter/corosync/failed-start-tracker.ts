@@ -1,4 +1,4 @@
-import type { LocalCorosyncSnapshot } from './local-snapshot.ts';
+import type { LocalCorosyncSnapshot } from './state.ts';
 
 /**
  * Remembers a Corosync that kept refusing clients and then exited, as when systemd ends its start.

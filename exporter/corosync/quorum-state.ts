@@ -1,9 +1,9 @@
 import type { ClusterEvent } from '../model/event.ts';
-import type { CorosyncState } from './state.ts';
+import type { LocalCorosyncSnapshot } from './state.ts';
 
 /** The part of a snapshot that describes quorum and its changes. */
 export type QuorumSnapshot = Pick<
-  CorosyncState,
+  LocalCorosyncSnapshot,
   'quorum' | 'quorumTransitions' | 'quorumLosses'
 >;
 

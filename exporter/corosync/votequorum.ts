@@ -1,6 +1,7 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
+import type { PeerExportersState } from '../model/peers.ts';
 import { listConfiguredNodes } from './config.ts';
-import type { CorosyncState } from './state.ts';
+import type { LocalCorosyncSnapshot } from './state.ts';
 
 const {
   VOTEQUORUM_INFO_QUORATE: QUORATE,
@@ -15,7 +16,7 @@ const {
 
 /** The part of a snapshot from which the votes without a node are counted. */
 export type VoteCountState = Pick<
-  CorosyncState,
+  LocalCorosyncSnapshot,
   'configuration' | 'members' | 'votes' | 'totalVotesAtPeer' | 'qnetdLocation'
 >;
 
@@ -69,7 +70,9 @@ export function countVotesWithoutNode(
  * Counts the votes that the partition has beyond quorum. Undefined if the failure of some
  * member would lose quorum, or if that is unknown.
  */
-export function countSpareVotes(state: CorosyncState): number | undefined {
+export function countSpareVotes(
+  state: LocalCorosyncSnapshot & Pick<PeerExportersState, 'peerReports'>,
+): number | undefined {
   const { votes, members, peerReports, totalVotesAtPeer = Infinity } = state;
   // Where Corosync cannot write, it exits at the next failure of another node.
   const canAllWrite =
@@ -93,7 +96,7 @@ export const countMajority = (expectedVotes: number): number =>
  * Infinity if no number of votes is known to be enough.
  */
 export function countVotesNeededElsewhere(
-  state: Pick<CorosyncState, 'configuration' | 'votes'>,
+  state: Pick<LocalCorosyncSnapshot, 'configuration' | 'votes'>,
 ): number {
   const { votes, configuration } = state;
   if (votes === undefined) return Infinity;
@@ -116,7 +119,7 @@ export const lowersExpectedVotesAutomatically = (votes: VotequorumInfo): boolean
 
 /** Counts the votes of all nodes in corosync.conf, whether they are members or not. */
 export const countConfiguredVotes = (
-  state: Pick<CorosyncState, 'configuration'>,
+  state: Pick<LocalCorosyncSnapshot, 'configuration'>,
 ): number =>
   state.configuration?.hasNodeList
     ? listConfiguredNodes(state).reduce((sum, node) => sum + node.votes, 0)
@@ -126,7 +129,7 @@ export const countConfiguredVotes = (
 export const lacksQdeviceVote = ({
   configuration,
   votes,
-}: Pick<CorosyncState, 'configuration' | 'votes'>): boolean =>
+}: Pick<LocalCorosyncSnapshot, 'configuration' | 'votes'>): boolean =>
   configuration?.qdevice === true &&
   votes !== undefined &&
   !hasVotequorumFlag(votes, QDEVICE_CAST_VOTE);

@@ -2,8 +2,7 @@ import { getLocalNodeName } from '../corosync/config.ts';
 import type { Problem } from '../model/problem.ts';
 import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
-import { CorosyncExporterLimitExceeded } from './checks.ts';
-import { createExceededLimitProblem } from './problems.ts';
+import { CorosyncExporterLimitExceeded, createExceededLimitProblem } from './checks.ts';
 import type { ClusterSnapshot } from './state.ts';
 
 /** The most problems that all get an alert. More would fill the heap, and delay scrapes. */

@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { CorosyncNetworkTrouble } from '../collectors/corosync/links/checks.ts';
+import { CorosyncNetworkTrouble } from '../collectors/corosync/checks/link-quality.ts';
 import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/corosync/links/quality/estimator.ts';
 import {
   type ProblemWithDuration,

@@ -1,7 +1,7 @@
 import * as commonChecks from '../collectors/common-checks.ts';
 import { collectors } from '../collectors/index.ts';
-import { type CheckDefinition, listCheckDefinitionsInModule } from '../model/check.ts';
-import * as exporterChecks from './checks.ts';
+import type { CheckDefinition } from '../model/check.ts';
+import { exporterChecks } from './checks.ts';
 
 /** The health checks of one component, which is also the `component` label of their alerts. */
 export interface ComponentHealthChecks {
@@ -16,13 +16,17 @@ const compareIds = (a: CheckDefinition, b: CheckDefinition): number =>
 export const checksByComponent: readonly ComponentHealthChecks[] = [
   ...collectors.map(({ name, checks }) => ({
     name,
-    checks: checks.filter(({ id }) => !(id in commonChecks)).sort(compareIds),
+    checks: checks
+      .filter(({ id }) => !(id in commonChecks))
+      .flatMap(({ variants }) => variants)
+      .toSorted(compareIds),
   })),
   {
     name: 'exporter',
-    checks: listCheckDefinitionsInModule({ ...commonChecks, ...exporterChecks }).sort(
-      compareIds,
-    ),
+    checks: [
+      ...Object.values(commonChecks),
+      ...[...exporterChecks].flatMap(({ variants }) => variants),
+    ].toSorted(compareIds),
   },
 ];
 

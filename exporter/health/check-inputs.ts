@@ -1,18 +1,10 @@
-import type { CheckInputReaders, CheckInputs } from '../collectors/check-inputs.ts';
+import type { CheckInputReaders } from '../collectors/check-inputs.ts';
 import { collectors } from '../collectors/index.ts';
-import type { CheckInput } from '../model/check-finder.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { allChecks } from './catalog.ts';
+import type { DerivedInputs } from './checks.ts';
 import type { AlertDelayOverride, CheckResultSelector } from './overrides.ts';
 import type { ClusterSnapshot } from './state.ts';
-
-interface DerivedInputs {
-  /** The entries of `checks` and `usually-off` in exporter.yml that name something that does not exist. */
-  readonly unusedOverrideKeys: CheckInput<readonly string[]>;
-}
-
-/** The inputs that a check of the exporter itself can declare. */
-export type ExporterCheckInputs = CheckInputs<ClusterSnapshot> & DerivedInputs;
 
 /** Derives the inputs of the exporter's own checks from a snapshot. */
 export const exporterCheckInputs: CheckInputReaders<ClusterSnapshot, DerivedInputs> = {

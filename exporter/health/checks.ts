@@ -1,16 +1,24 @@
-import { createCheckDefiners } from '../model/check-finder.ts';
-import { createProblem } from '../model/problem.ts';
+import type { CheckInputs } from '../collectors/check-inputs.ts';
+import type { CheckDefinition } from '../model/check.ts';
+import { type CheckInput, CheckList } from '../model/check-finder.ts';
+import type { ExceededInputLimit } from '../model/limit.ts';
+import { createProblem, type Problem } from '../model/problem.ts';
 import { MINUTE_SECONDS } from '../util/time.ts';
-import type { ExporterCheckInputs } from './check-inputs.ts';
-import {
-  createCollectorFailureProblem,
-  createExceededLimitProblem,
-} from './problems.ts';
+import type { ClusterSnapshot } from './state.ts';
 
-const { defineCheck } = createCheckDefiners<ExporterCheckInputs>();
+/** The inputs of the exporter's own checks that are derived from a snapshot. */
+export interface DerivedInputs {
+  /** The entries of `checks` and `usually-off` in exporter.yml that name something that does not exist. */
+  readonly unusedOverrideKeys: CheckInput<readonly string[]>;
+}
+
+/** The checks of the exporter itself. */
+export const exporterChecks = new CheckList<
+  CheckInputs<ClusterSnapshot> & DerivedInputs
+>();
 
 /** Fails when a collector throws an error, or one of Corosync's libraries keeps failing. */
-export const CorosyncExporterCollectorFailed = defineCheck({
+export const CorosyncExporterCollectorFailed = exporterChecks.define({
   id: 'CorosyncExporterCollectorFailed',
   severity: 'critical',
   forSeconds: 0,
@@ -26,8 +34,20 @@ export const CorosyncExporterCollectorFailed = defineCheck({
     ),
 });
 
+/** Creates the problem for a collector that has thrown an error. */
+export const createCollectorFailureProblem = (
+  check: CheckDefinition<'collector' | 'node'>,
+  labels: { readonly collector: string; readonly node: string },
+  cause: string,
+): Problem =>
+  createProblem(check, labels, {
+    cause,
+    command:
+      'journalctl -u corosync-exporter -n 20   # if the alert remains, restart the exporter',
+  });
+
 /** Fails when the exporter cannot process an input completely, because it is too large. */
-export const CorosyncExporterLimitExceeded = defineCheck({
+export const CorosyncExporterLimitExceeded = exporterChecks.define({
   id: 'CorosyncExporterLimitExceeded',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
@@ -48,11 +68,27 @@ export const CorosyncExporterLimitExceeded = defineCheck({
     ),
 });
 
+/** Creates the problem for an input that exceeds a size limit of the exporter. */
+export const createExceededLimitProblem = (
+  check: CheckDefinition<'input' | 'node'>,
+  node: string,
+  { input, cause, command, blocksReboots }: ExceededInputLimit,
+): Problem =>
+  createProblem(
+    check,
+    { input, node },
+    {
+      cause,
+      command,
+      blocksRebootOf: blocksReboots ? 'all' : undefined,
+    },
+  );
+
 /**
  * Fails when an entry of `checks` or `usually-off` in exporter.yml names a node or resource that
  * does not exist.
  */
-export const CorosyncExporterUnusedOverride = defineCheck({
+export const CorosyncExporterUnusedOverride = exporterChecks.define({
   id: 'CorosyncExporterUnusedOverride',
   severity: 'info',
   labels: ['setting'],

@@ -1,5 +1,6 @@
+import { CorosyncDown } from '../collectors/corosync/checks/corosync-down.ts';
 import { findLastExitTime } from '../collectors/corosync/checks/local-stops.ts';
-import { CorosyncDown, CorosyncNodeMissing } from '../collectors/corosync/checks.ts';
+import { CorosyncNodeMissing } from '../collectors/corosync/checks/nodes.ts';
 import type { OfflineNode } from '../corosync/offline-node.ts';
 import { type Absence, explainAbsence } from '../model/absence.ts';
 import { findOpenAbsence, isFailedStart, isStopLoop } from '../model/absence-lookup.ts';

@@ -1,10 +1,9 @@
 import { collectors, listEnabledCollectors } from '../collectors/index.ts';
-import { listCheckDefinitionsInModule } from '../model/check.ts';
 import type { Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { findAlertLimitProblems } from './alert-limit.ts';
 import { exporterCheckInputs } from './check-inputs.ts';
-import * as exporterChecks from './checks.ts';
+import { exporterChecks } from './checks.ts';
 import { attributeToAbsentNodes } from './consequences.ts';
 import {
   createIsInhibitedPredicate,
@@ -37,7 +36,7 @@ export interface HealthCheckResults {
 /** The exporter's own checks. They run last, because they report the errors of the others. */
 export const exporterCheckSource: CheckSource<ClusterSnapshot> = {
   name: 'health',
-  checks: listCheckDefinitionsInModule(exporterChecks),
+  checks: [...exporterChecks],
   checkInputs: exporterCheckInputs,
 };
 

@@ -1,9 +1,7 @@
 import { listLastFailures } from '../collectors/corosync/checks/last-failures.ts';
-import {
-  CorosyncNodeMissing,
-  CorosyncNodeVanished,
-  CorosyncSplitBrainRisk,
-} from '../collectors/corosync/checks.ts';
+import { CorosyncNodeVanished } from '../collectors/corosync/checks/node-failures.ts';
+import { CorosyncNodeMissing } from '../collectors/corosync/checks/nodes.ts';
+import { CorosyncSplitBrainRisk } from '../collectors/corosync/checks/votes.ts';
 import { findOpenAbsence } from '../model/absence-lookup.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import { HOUR_SECONDS } from '../util/time.ts';

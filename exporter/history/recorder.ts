@@ -4,11 +4,11 @@ import {
   getFailureDetectionSeconds,
   type RunningCorosyncConfig,
 } from '../corosync/config.ts';
-import type { LocalCorosyncSnapshot } from '../corosync/local-snapshot.ts';
 import type { CorosyncChangeListener } from '../corosync/snapshot-reader-options.ts';
-import type { CorosyncState } from '../corosync/state.ts';
+import type { LocalCorosyncSnapshot } from '../corosync/state.ts';
 import type { ClusterEvent, QuorumPeriodsByEvent } from '../model/event.ts';
 import { removeExitReason } from '../model/exit-reason.ts';
+import type { HistoryState } from '../model/history-state.ts';
 import type { RebootLockState } from '../model/peers.ts';
 import type { Alert } from '../model/problem.ts';
 import type {
@@ -53,7 +53,7 @@ interface ComponentObservations {
   }[];
 }
 
-interface EvaluatedState extends CorosyncState {
+interface EvaluatedState extends LocalCorosyncSnapshot, Pick<HistoryState, 'events'> {
   readonly alerts: readonly Alert[];
   readonly manager: ResourceManagerState;
 }
@@ -132,7 +132,7 @@ export class HistoryRecorder {
   }
 
   /** The events, and a function that measures their losses of quorum when a page needs them. */
-  get timeline(): Pick<CorosyncState, 'events' | 'measureQuorumPeriods'> {
+  get timeline(): Pick<HistoryState, 'events' | 'measureQuorumPeriods'> {
     const { events } = this;
     const measure = this.#guard.run('quorum', () => this.#deferQuorumPeriods(events));
     // Otherwise, the error would be reported until the next request for a page.
@@ -189,12 +189,7 @@ export class HistoryRecorder {
   }
 
   /** Records a snapshot of Corosync, and returns what the history adds to it. */
-  recordCorosync(
-    snapshot: LocalCorosyncSnapshot,
-  ): Pick<
-    CorosyncState,
-    'membershipStats' | 'historyStartedAt' | 'hasHadQuorum' | 'isExitHidden' | 'events'
-  > {
+  recordCorosync(snapshot: LocalCorosyncSnapshot): HistoryState {
     const [history, guard] = [this.#history, this.#guard];
     guard.run('clock', () => history.applyClockCorrection());
     if (!snapshot.syncing)
@@ -217,7 +212,7 @@ export class HistoryRecorder {
   addFailureStats(
     snapshot: LocalCorosyncSnapshot,
     events: readonly ClusterEvent[],
-  ): CorosyncState['membershipStats'] {
+  ): HistoryState['membershipStats'] {
     return snapshot.membershipStats.map(({ node, joins, leaves }) => ({
       node,
       joins,
@@ -237,7 +232,7 @@ export class HistoryRecorder {
 
   /** Records the operator's changes to Corosync, and what the collectors have observed. */
   recordComponents(
-    corosync: CorosyncState,
+    corosync: LocalCorosyncSnapshot,
     reports: readonly ComponentObservations[],
   ): void {
     const history = this.#history;

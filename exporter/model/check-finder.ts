@@ -33,13 +33,8 @@ export type DeclaredInputs<
 
 type OptionalInput<Value> = Value extends typeof NOT_APPLICABLE ? undefined : Value;
 
-/** The part of a check's declaration that says what it needs, and how it is found. */
-interface FinderDeclaration<
-  Inputs,
-  Needed extends keyof Inputs,
-  Used extends keyof Inputs,
-  Check,
-> {
+/** The inputs that a check declares. */
+interface InputNames<Needed, Used> {
   /** The inputs without which `find` does not run. The check is unknown then. */
   readonly needs: readonly Needed[];
   /**
@@ -49,90 +44,101 @@ interface FinderDeclaration<
   readonly needsToResolve?: readonly Used[];
   /** The inputs that `find` can do without, such as those that only explain a problem. */
   readonly uses?: readonly Used[];
+}
+
+/** The part of a check's declaration that says what it needs, and how it is found. */
+interface FinderDeclaration<
+  Inputs,
+  Needed extends keyof Inputs,
+  Used extends keyof Inputs,
+  Definition,
+> extends InputNames<Needed, Used> {
   /**
-   * Returns the problems. Several checks can return the same array, the result of a shared
-   * analysis, from which each takes its own problems.
+   * Returns the problems. Several checks can return the same problems, the memoized result of
+   * a shared analysis. Each problem is reported once.
    */
   readonly find: (
     inputs: NoInfer<DeclaredInputs<Inputs, Needed, Used>>,
-    check: NoInfer<Check>,
+    check: NoInfer<Definition>,
   ) => Iterable<Problem>;
 }
 
-/** How the evaluator runs a check. The variants of a check share one finder. */
-export interface CheckFinder {
-  /** Grows with each declaration. Problems of equal severity are listed in this order. */
-  readonly position: number;
+/** A health check, as the evaluator runs it. */
+export interface Check {
+  readonly id: string;
+  /** One definition for each form of the fault that the check distinguishes. */
+  readonly variants: readonly [CheckDefinition, ...CheckDefinition[]];
   readonly needs: readonly string[];
   readonly needsToResolve: readonly string[];
   readonly uses: readonly string[];
   find(inputs: Readonly<Record<string, unknown>>): Iterable<Problem>;
 }
 
-/** The functions that declare checks whose inputs have the type `Inputs`. */
-interface CheckDefiners<Inputs> {
-  /** Declares a check, and keeps its label names in its type. */
-  defineCheck<
+/**
+ * The health checks of one file, whose inputs have the type `Inputs`. To define a check is to
+ * list it. Problems of equal severity are listed in the order of the definitions.
+ */
+export class CheckList<Inputs> implements Iterable<Check> {
+  readonly #checks: Check[] = [];
+
+  /** Adds a check. The result keeps the label names in its type, for `createProblem()`. */
+  define<
     const Label extends string = never,
     Needed extends keyof Inputs = never,
     Used extends keyof Inputs = never,
   >(
     declaration: CheckDefinition<Label> &
       FinderDeclaration<Inputs, Needed, Used, CheckDefinition<Label>>,
-  ): CheckDefinition<Label>;
+  ): CheckDefinition<Label> {
+    const { needs, needsToResolve, uses, find, ...check } = declaration;
+    this.#add([check], declaration, (inputs) => find(inputs, check));
+    return check;
+  }
+
   /**
-   * Declares a check for several forms of one fault. They share one alert, because an
-   * operator handles them alike, but each has its own text.
+   * Adds a check for several forms of one fault. They share one alert, because an operator
+   * handles them alike, but each has its own text.
    */
-  defineCheckVariants<
+  defineVariants<
     const Label extends string,
     const Variants extends Readonly<Record<string, PerVariantCheckOverrides>>,
     Needed extends keyof Inputs = never,
     Used extends keyof Inputs = never,
   >(
-    common: Omit<CheckDefinition<Label>, 'summary'> &
+    declaration: Omit<CheckDefinition<Label>, 'summary'> &
       FinderDeclaration<Inputs, Needed, Used, VariantDefinitions<Label, Variants>>,
     variants: Variants,
-  ): VariantDefinitions<Label, Variants>;
-}
-
-let declarationCount = 0;
-
-/** Returns the functions that declare a check, for the inputs of one collector. */
-export const createCheckDefiners = <Inputs>(): CheckDefiners<Inputs> => ({
-  defineCheck({ needs, needsToResolve, uses, find, ...fields }) {
-    const finder: CheckFinder = createFinder(
-      { needs, needsToResolve, uses },
-      (inputs) => find(inputs, check),
-    );
-    const check = { ...fields, finder };
-    return check;
-  },
-  defineCheckVariants({ needs, needsToResolve, uses, find, ...common }, variants) {
-    const finder: CheckFinder = createFinder(
-      { needs, needsToResolve, uses },
-      (inputs) => find(inputs, checks),
-    );
-    const entries = Object.entries(variants).map(([variant, own]) => [
+  ): VariantDefinitions<Label, Variants> {
+    const { needs, needsToResolve, uses, find, ...common } = declaration;
+    const definitions = Object.entries(variants).map(([variant, own]) => ({
+      ...common,
+      ...own,
       variant,
-      { ...common, ...own, variant, finder },
-    ]);
-    const checks = Object.fromEntries(entries);
-    return checks;
-  },
-});
+    }));
+    const byName = Object.fromEntries(
+      definitions.map((definition) => [definition.variant, definition]),
+    ) as VariantDefinitions<Label, Variants>;
+    this.#add(definitions, declaration, (inputs) => find(inputs, byName));
+    return byName;
+  }
 
-const createFinder = (
-  {
-    needs = [],
-    needsToResolve = [],
-    uses = [],
-  }: Record<'needs' | 'needsToResolve' | 'uses', readonly PropertyKey[] | undefined>,
-  find: (inputs: never) => Iterable<Problem>,
-): CheckFinder => ({
-  position: ++declarationCount,
-  needs: needs.map(String),
-  needsToResolve: needsToResolve.map(String),
-  uses: uses.map(String),
-  find,
-});
+  [Symbol.iterator](): Iterator<Check> {
+    return this.#checks.values();
+  }
+
+  #add(
+    [first, ...others]: readonly CheckDefinition[],
+    { needs, needsToResolve = [], uses = [] }: InputNames<PropertyKey, PropertyKey>,
+    find: (inputs: never) => Iterable<Problem>,
+  ): void {
+    if (first === undefined) throw new Error('A check needs at least one variant');
+    this.#checks.push({
+      id: first.id,
+      variants: [first, ...others],
+      needs: needs.map(String),
+      needsToResolve: needsToResolve.map(String),
+      uses: uses.map(String),
+      find,
+    });
+  }
+}

@@ -1,4 +1,3 @@
-import type { CheckFinder } from './check-finder.ts';
 import type { RebootRefusal } from './reboot.ts';
 
 /**
@@ -126,8 +125,6 @@ export interface CheckDefinition<Label extends string = string> {
    * refuse cannot be evaluated, a reboot is not proven to be safe.
    */
   readonly rebootRefusal: CheckRebootRefusal | NoRebootRefusal;
-  /** What the check needs, and how it is found. `defineCheck` sets it. */
-  readonly finder?: CheckFinder;
 }
 
 /**
@@ -145,19 +142,3 @@ export type VariantDefinitions<Label extends string, Variants> = {
       : Label
   >;
 };
-
-/**
- * Lists the health check definitions that a `checks.ts` module exports, in the order of their
- * declarations. A check that distinguishes several forms of a fault has one entry for each form.
- */
-export function listCheckDefinitionsInModule(
-  module: Readonly<
-    Record<string, CheckDefinition | Readonly<Record<string, CheckDefinition>>>
-  >,
-): CheckDefinition[] {
-  return Object.values(module)
-    .flatMap((entry) =>
-      typeof entry.id === 'string' ? [entry as CheckDefinition] : Object.values(entry),
-    )
-    .sort((a, b) => (a.finder?.position ?? 0) - (b.finder?.position ?? 0));
-}

@@ -23,3 +23,10 @@ export const wrapCommandInSshIfRemote = (
   localId: number | undefined,
   command: string,
 ): string => (id === localId ? command : wrapCommandInSsh(name, command));
+
+/** How often one node has joined and left the local partition. */
+export interface NodeJoinLeaveCounts {
+  readonly node: Node;
+  readonly joins: number;
+  readonly leaves: number;
+}

@@ -2,7 +2,7 @@ import type {
   ComponentStatusReader,
   ComponentStatusReadResult,
 } from '../collectors/collector.ts';
-import type { CorosyncState } from '../corosync/state.ts';
+import type { CorosyncState } from '../collectors/state.ts';
 import type { ClusterState } from '../health/state.ts';
 import { UNKNOWN_COMPONENT } from '../model/component.ts';
 

@@ -1,4 +1,4 @@
-import { CorosyncOneVoteFromQuorumLoss } from '../collectors/corosync/checks.ts';
+import { CorosyncOneVoteFromQuorumLoss } from '../collectors/corosync/checks/votes.ts';
 import { collectors } from '../collectors/index.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { countVotesWithoutNode, lacksQdeviceVote } from '../corosync/votequorum.ts';

@@ -38,10 +38,12 @@ function listUnknownBlockingChecks(state: ClusterState): readonly string[] {
     if (reason === 'incompatible') continue;
     const isExcused = (input: string): boolean =>
       dispensable.includes(input) || reboot?.judgedInputs?.includes(input) === true;
-    for (const { id, rebootRefusal, finder } of checks) {
+    for (const check of checks) {
+      const { id, variants } = check;
       const unknown = state.unknownChecks.get(id);
       // Several collectors can declare a check with the same ID.
-      if (rebootRefusal.kind === 'none' || !unknown || unknown.check.finder !== finder)
+      if (unknown?.check !== check) continue;
+      if (variants.every(({ rebootRefusal }) => rebootRefusal.kind === 'none'))
         continue;
       const { missingInputs } = unknown;
       if (missingInputs.length === 0 || !missingInputs.every(isExcused)) ids.add(id);

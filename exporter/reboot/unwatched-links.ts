@@ -1,4 +1,4 @@
-import { CorosyncNetworkTrouble } from '../collectors/corosync/links/checks.ts';
+import { CorosyncNetworkTrouble } from '../collectors/corosync/checks/link-quality.ts';
 import { LOSS_RATIO_LOOKBACK_SECONDS } from '../collectors/corosync/links/quality/estimator.ts';
 import { SAFE } from '../model/reboot.ts';
 import type { ExporterRebootBlocker } from './question.ts';

@@ -1,4 +1,3 @@
-import { CorosyncNodeVanished } from '../collectors/corosync/checks.ts';
 import { findReportedAbsence, reportsAbsentNode } from '../health/consequences.ts';
 import type { ClusterState } from '../health/state.ts';
 import { explainAbsence } from '../model/absence.ts';
@@ -6,7 +5,6 @@ import type { Problem } from '../model/problem.ts';
 import type { HaService } from '../model/service.ts';
 import { groupBy } from '../util/group-by.ts';
 import { formatList, formatListWithIsOrAre } from '../util/text.ts';
-import type { HealthSummary } from './summary.ts';
 
 /**
  * Says what happened to the nodes that these problems report as absent, such as "node1 was
@@ -31,22 +29,6 @@ export function describeAbsentNodes(
       return group[0].describe(names, group.length);
     },
   ).join('; ');
-}
-
-/** Replaces a headline about the failure of a node, once every failed node has rejoined. */
-export function reportReturnInHeadline(
-  summary: HealthSummary,
-  { members = [] }: ClusterState,
-): HealthSummary {
-  const [past] = summary.pastProblems;
-  if (past?.checkId !== CorosyncNodeVanished.id || past.title !== summary.title)
-    return summary;
-  const nodes = summary.pastProblems
-    .filter(({ checkId }) => checkId === past.checkId)
-    .flatMap(({ problems }) => problems.map(({ labels }) => labels));
-  if (!nodes.every(({ node_id }) => members.includes(Number(node_id)))) return summary;
-  const names = nodes.map(({ node = '' }) => node);
-  return { ...summary, title: `${formatListWithIsOrAre(names)} back after a failure` };
 }
 
 /** Says whether the services have survived the absence of nodes. Empty if that is not known. */

@@ -1,3 +1,4 @@
+import { CorosyncNodeVanished } from '../collectors/corosync/checks/node-failures.ts';
 import { findNodesInGroup } from '../corosync/cpg-groups.ts';
 import {
   findNodesOutsidePartition,
@@ -15,7 +16,7 @@ import type { Severity } from '../model/check.ts';
 import { PEER_REPORT_CPG_GROUP } from '../model/peers.ts';
 import { needsOperatorAction, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
-import { formatList, pluralize } from '../util/text.ts';
+import { formatList, formatListWithIsOrAre, pluralize } from '../util/text.ts';
 import { describeAbsentNodes, describeRecovery } from './recovery.ts';
 
 /** The headline and the problems at the top of the status page and of the `status` command. */
@@ -156,4 +157,20 @@ function canAllFailOver({ services }: ResourceManagerState): boolean {
     ({ nodes, status }) => nodes.length > 0 || status.level !== 'off',
   );
   return enabled.length > 0 && enabled.every(({ status }) => status.level === 'good');
+}
+
+/** Replaces a headline about the failure of a node, once every failed node has rejoined. */
+export function reportReturnInHeadline(
+  summary: HealthSummary,
+  { members = [] }: ClusterState,
+): HealthSummary {
+  const [past] = summary.pastProblems;
+  if (past?.checkId !== CorosyncNodeVanished.id || past.title !== summary.title)
+    return summary;
+  const nodes = summary.pastProblems
+    .filter(({ checkId }) => checkId === past.checkId)
+    .flatMap(({ problems }) => problems.map(({ labels }) => labels));
+  if (!nodes.every(({ node_id }) => members.includes(Number(node_id)))) return summary;
+  const names = nodes.map(({ node = '' }) => node);
+  return { ...summary, title: `${formatListWithIsOrAre(names)} back after a failure` };
 }

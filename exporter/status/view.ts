@@ -14,9 +14,12 @@ import { removeSshToLocalNode } from './local-commands.ts';
 import { listNodeOverviews, type NodeOverview } from './node-overview.ts';
 import { listDisplayedProblems } from './problems.ts';
 import { getRebootLockOverview, type RebootLockOverview } from './reboot-lock.ts';
-import { reportReturnInHeadline } from './recovery.ts';
 import { listServiceOverviews, type ServiceOverview } from './service-overview.ts';
-import { type HealthSummary, summarizeHealth } from './summary.ts';
+import {
+  type HealthSummary,
+  reportReturnInHeadline,
+  summarizeHealth,
+} from './summary.ts';
 
 /** What the status page, the `status` command and /api/v1/status say about the cluster. */
 export interface ClusterView {

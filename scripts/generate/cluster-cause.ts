@@ -1,7 +1,5 @@
-import {
-  CorosyncDown,
-  CorosyncNodeWithoutQuorum,
-} from '../../exporter/collectors/corosync/checks.ts';
+import { CorosyncDown } from '../../exporter/collectors/corosync/checks/corosync-down.ts';
+import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks/quorum-loss.ts';
 import {
   type CauseTemplates,
   type CheckInfoSelector,

@@ -1,7 +1,5 @@
-import {
-  CorosyncNodeWithoutQuorum,
-  CorosyncSyncStuck,
-} from '../../exporter/collectors/corosync/checks.ts';
+import { CorosyncSyncStuck } from '../../exporter/collectors/corosync/checks/blocked.ts';
+import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks/quorum-loss.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import {

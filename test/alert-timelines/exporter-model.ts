@@ -1,8 +1,6 @@
-import {
-  CorosyncNodeMissing,
-  CorosyncNodeVanished,
-  CorosyncNodeWithoutQuorum,
-} from '../../exporter/collectors/corosync/checks.ts';
+import { CorosyncNodeVanished } from '../../exporter/collectors/corosync/checks/node-failures.ts';
+import { CorosyncNodeMissing } from '../../exporter/collectors/corosync/checks/nodes.ts';
+import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks/quorum-loss.ts';
 import type { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';

@@ -1,4 +1,4 @@
-import type { CorosyncState } from '../../exporter/corosync/state.ts';
+import type { CorosyncState } from '../../exporter/collectors/state.ts';
 import { type CheckSource, runChecks } from '../../exporter/health/run-checks.ts';
 import type { Problem } from '../../exporter/model/problem.ts';
 

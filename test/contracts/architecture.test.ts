@@ -10,19 +10,14 @@ const files = ['src', 'exporter'].flatMap((directory) =>
     .map((name) => join(directory, name)),
 );
 
-/** Lists the files and packages that a file imports. `values` omits type-only imports. */
-function listImports(file: string): { all: string[]; values: string[] } {
+/** Lists the files and packages that a file imports. */
+function listImports(file: string): string[] {
   const text = readFileSync(file, 'utf8');
-  const found = text.matchAll(/^(import type|import|export)\b[^;]*?from '([^']+)'/gm);
-  const loaded = text.matchAll(/(import)\('([^']+)'/g);
-  const targets = Array.from([...found, ...loaded], ([, kind, target = '']) => ({
-    isType: kind === 'import type',
-    target: target.startsWith('.') ? join(dirname(file), target) : target,
-  }));
-  return {
-    all: targets.map(({ target }) => target),
-    values: targets.filter(({ isType }) => !isType).map(({ target }) => target),
-  };
+  const found = text.matchAll(/^(?:import|export)\b[^;]*?from '([^']+)'/gm);
+  const loaded = text.matchAll(/import\('([^']+)'/g);
+  return Array.from([...found, ...loaded], ([, target = '']) =>
+    target.startsWith('.') ? join(dirname(file), target) : target,
+  );
 }
 
 /**
@@ -65,7 +60,7 @@ test('imports point to lower layers, and collectors do not import each other', (
   expect([...directories].sort()).toEqual(layers.flat().sort());
   const violations = files.flatMap((file) =>
     listImports(file)
-      .all.filter((target) => target.endsWith('.ts') && !mayImport(file, target))
+      .filter((target) => target.endsWith('.ts') && !mayImport(file, target))
       .map((target) => `${file} imports ${target}`),
   );
   expect(violations).toEqual([]);
@@ -87,7 +82,7 @@ test('the directories of the history form no circle', () => {
     historyLayers.indexOf(/^exporter\/history\/([^/]+)\//.exec(path)?.[1]);
   const violations = files.filter(isInHistory).flatMap((file) =>
     listImports(file)
-      .all.filter((target) => isInHistory(target) && getRank(target) > getRank(file))
+      .filter((target) => isInHistory(target) && getRank(target) > getRank(file))
       .map((target) => `${file} imports ${target}`),
   );
   expect(violations).toEqual([]);
@@ -101,35 +96,36 @@ test('health/ and reboot/ know no component, apart from texts and comments', () 
         /\/\*.*?\*\/|\/\/[^\n]*|'[^'\n]*'|"[^"\n]*"|`[^`]*`/gs,
         '',
       );
-      return /pacemaker|proxmox|drbd/i.test([code, ...listImports(file).all].join());
+      return /pacemaker|proxmox|drbd/i.test([code, ...listImports(file)].join());
     });
   expect(violations).toEqual([]);
 });
 
-function listFilesInCycles(kind: 'all' | 'values'): string[] {
-  const imports = new Map(files.map((file) => [file, listImports(file)[kind]]));
+test('no file imports itself through others, not even for a type', () => {
+  const imports = new Map(files.map((file) => [file, listImports(file)]));
   const findReachable = (file: string, seen = new Set<string>()): Set<string> => {
     for (const next of imports.get(file) ?? []) {
       if (!seen.has(next)) findReachable(next, seen.add(next));
     }
     return seen;
   };
-  return files.filter((file) => findReachable(file).has(file));
-}
-
-test('there are no import cycles, except through type-only imports', () => {
-  expect(listFilesInCycles('values')).toEqual([]);
+  expect(files.filter((file) => findReachable(file).has(file))).toEqual([]);
 });
 
-test('the core has no import cycle, not even through types', () => {
-  expect(
-    listFilesInCycles('all').filter((file) => file.startsWith('exporter/corosync/')),
-  ).toEqual([]);
+test('the core declares no check and no metric', () => {
+  const violations = files
+    .filter((file) => file.startsWith('exporter/corosync/'))
+    .filter((file) =>
+      listImports(file).some((target) =>
+        /model\/(check|problem|metric)\b/.test(target),
+      ),
+    );
+  expect(violations).toEqual([]);
 });
 
 test('only the client library loads native code, and it needs nothing but koffi and Node.js', () => {
   for (const file of files) {
-    const packages = listImports(file).all.filter(
+    const packages = listImports(file).filter(
       (target) =>
         !/^(src|exporter|node:)/.test(target) && !builtinModules.includes(target),
     );

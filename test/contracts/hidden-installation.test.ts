@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { DEFAULT_CONFIG_FILE } from '../../exporter/cli/commands.ts';
-import { getControlSocketPath } from '../../exporter/cli/control-socket.ts';
+import { getControlSocketPath } from '../../exporter/cli/control-socket-failure.ts';
 import { getStateDirectory } from '../../exporter/cli/serve/state-directory.ts';
 
 test.each([DEFAULT_CONFIG_FILE, getStateDirectory(), '/run/corosync-exporter/drbd'])(

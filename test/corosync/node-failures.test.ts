@@ -1,13 +1,13 @@
 import { describe, expect, test, vi } from 'vitest';
-import type { NodeJoinLeaveStats } from '../../exporter/corosync/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
-import { suggestCommandForAbsence } from '../../exporter/model/absence-lookup.ts';
+import { suggestCommandForAbsence } from '../../exporter/model/absence-text.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
 } from '../../exporter/model/event.ts';
+import type { NodeJoinLeaveStats } from '../../exporter/model/history-state.ts';
 import type { Node } from '../../exporter/model/node.ts';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
+import type { CorosyncState } from '../../exporter/collectors/state.ts';
 import { parseTokenAgeMs } from '../../exporter/corosync/progress/announcements.ts';
 import { TokenWaitTracker } from '../../exporter/corosync/progress/token-wait.ts';
-import type { CorosyncState } from '../../exporter/corosync/state.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { describeQuorum } from '../../exporter/status/summary.ts';
 import { corosync, pass, read } from '../support/simulation.ts';

@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { CorosyncNodeMissing } from '../../exporter/collectors/corosync/checks.ts';
+import { CorosyncNodeMissing } from '../../exporter/collectors/corosync/checks/nodes.ts';
 import { readConfig, settings } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';

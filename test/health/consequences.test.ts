@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { formatStatusText } from '../../exporter/cli/status/text.ts';
-import { ProxmoxHaDown } from '../../exporter/collectors/proxmox/checks.ts';
+import { ProxmoxHaDown } from '../../exporter/collectors/proxmox/checks/daemons.ts';
 import type { OfflineNode } from '../../exporter/corosync/offline-node.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { attributeToAbsentNodes } from '../../exporter/health/consequences.ts';

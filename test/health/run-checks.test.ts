@@ -1,13 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import type { CheckInputs } from '../../exporter/collectors/check-inputs.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
-import {
-  type CheckDefinition,
-  listCheckDefinitionsInModule,
-} from '../../exporter/model/check.ts';
+import type { CheckDefinition } from '../../exporter/model/check.ts';
 import {
   type CheckInput,
-  createCheckDefiners,
+  CheckList,
   NOT_APPLICABLE,
 } from '../../exporter/model/check-finder.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
@@ -18,9 +15,10 @@ interface DerivedInputs {
   readonly analysis: CheckInput<readonly Problem[]>;
 }
 
-const { defineCheck, defineCheckVariants } = createCheckDefiners<
-  CheckInputs & DerivedInputs
->();
+let checks: CheckList<CheckInputs & DerivedInputs>;
+beforeEach(() => {
+  checks = new CheckList();
+});
 
 const common = {
   severity: 'warning',
@@ -32,13 +30,10 @@ const common = {
 const report = (check: CheckDefinition<'name'>, name: string): Problem =>
   createProblem(check, { name }, { command: 'true' });
 
-/** Runs checks on a cluster whose links are unknown. */
-function run(
-  checks: Parameters<typeof listCheckDefinitionsInModule>[0],
-  checkInputs: Readonly<Record<string, () => unknown>> = {},
-) {
+/** Runs the defined checks on a cluster whose links are unknown. */
+function run(checkInputs: Readonly<Record<string, () => unknown>> = {}) {
   const { failing, unknownChecks, errors } = runChecks(
-    [{ name: 'test', checks: listCheckDefinitionsInModule(checks), checkInputs }],
+    [{ name: 'test', checks: [...checks], checkInputs }],
     buildCluster({ links: undefined }),
     { services: [], nodes: [] },
   );
@@ -55,24 +50,24 @@ const PASSES = { failing: [], unknown: {}, failedCollectors: [] };
 
 test('a check that lacks an input is unknown, unless its component is not installed', () => {
   const find = vi.fn(() => []);
-  const A = defineCheck({ ...common, id: 'A', needs: ['links', 'names'], find });
-  expect(run({ A }, { names: () => ['a'] })).toEqual({
+  checks.define({ ...common, id: 'A', needs: ['links', 'names'], find });
+  expect(run({ names: () => ['a'] })).toEqual({
     ...PASSES,
     unknown: { A: ['links'] },
   });
-  expect(run({ A }, { names: () => NOT_APPLICABLE })).toEqual(PASSES);
+  expect(run({ names: () => NOT_APPLICABLE })).toEqual(PASSES);
   expect(find).not.toHaveBeenCalled();
 });
 
 test('a check that lacks an input to resolve still reports its problems, and is unknown', () => {
-  const A = defineCheck({
+  checks.define({
     ...common,
     id: 'A',
     needs: ['localNodeName'],
     needsToResolve: ['links'],
     find: ({ localNodeName }, check) => [report(check, localNodeName)],
   });
-  expect(run({ A })).toEqual({
+  expect(run()).toEqual({
     ...PASSES,
     failing: ['A node1'],
     unknown: { A: ['links'] },
@@ -81,7 +76,7 @@ test('a check that lacks an input to resolve still reports its problems, and is 
 
 test('a finder receives only its declared inputs, and runs once for all variants', () => {
   const received: object[] = [];
-  const A = defineCheckVariants(
+  checks.defineVariants(
     {
       ...common,
       id: 'A',
@@ -96,7 +91,7 @@ test('a finder receives only its declared inputs, and runs once for all variants
     },
     { first: { summary: '' }, second: { summary: '' } },
   );
-  expect(run({ A }, { names: () => NOT_APPLICABLE })).toEqual({
+  expect(run({ names: () => NOT_APPLICABLE })).toEqual({
     ...PASSES,
     failing: ['A a'],
   });
@@ -105,7 +100,7 @@ test('a finder receives only its declared inputs, and runs once for all variants
 
 test('a shared analysis runs once, and keeps the order of the problems of the known checks', () => {
   const share = (id: string, ...needs: 'links'[]) =>
-    defineCheck({
+    checks.define({
       ...common,
       id,
       needs: ['analysis', ...needs],
@@ -118,7 +113,7 @@ test('a shared analysis runs once, and keeps the order of the problems of the kn
     report(A, '3'),
     report(B, '4'),
   ]);
-  expect(run({ A, B, C }, { analysis })).toEqual({
+  expect(run({ analysis })).toEqual({
     ...PASSES,
     failing: ['B 1', 'A 3', 'B 4'],
     unknown: { C: ['links'] },
@@ -128,12 +123,14 @@ test('a shared analysis runs once, and keeps the order of the problems of the kn
 
 test('an input that throws affects only the checks that declare it, in the order of declaration', () => {
   const declare = (id: string, ...needs: 'names'[]) =>
-    defineCheck({ ...common, id, needs, find: (_, check) => [report(check, 'a')] });
-  const [C, B, A] = [declare('C'), declare('B', 'names'), declare('A')];
+    checks.define({ ...common, id, needs, find: (_, check) => [report(check, 'a')] });
+  declare('C');
+  declare('B', 'names');
+  declare('A');
   const names = () => {
     throw new Error('test bug');
   };
-  expect(run({ A, B, C }, { names })).toEqual({
+  expect(run({ names })).toEqual({
     failing: ['C a', 'A a'],
     unknown: { B: [] },
     failedCollectors: ['test'],

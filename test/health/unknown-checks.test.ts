@@ -1,11 +1,13 @@
+import { globSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { collectors } from '../../exporter/collectors/index.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { exporterCheckSource } from '../../exporter/health/evaluate.ts';
 import { type CheckSource, runChecks } from '../../exporter/health/run-checks.ts';
 import type { ClusterSnapshot } from '../../exporter/health/state.ts';
-import type { CheckDefinition } from '../../exporter/model/check.ts';
-import type { CheckFinder } from '../../exporter/model/check-finder.ts';
+import type { Check } from '../../exporter/model/check-finder.ts';
+import { CheckList } from '../../exporter/model/check-finder.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import { buildCluster } from '../support/states.ts';
 
@@ -17,10 +19,13 @@ const sources: readonly CheckSource<ClusterSnapshot>[] = [
   exporterCheckSource,
 ];
 
-const listInputs = (finder?: CheckFinder): readonly string[] =>
-  finder ? [...finder.needs, ...finder.needsToResolve, ...finder.uses] : [];
+const listInputs = ({ needs, needsToResolve, uses }: Check) => [
+  ...needs,
+  ...needsToResolve,
+  ...uses,
+];
 
-const listIds = (checks: readonly CheckDefinition[]): string[] =>
+const listIds = (checks: readonly { id: string }[]): string[] =>
   [...new Set(checks.map(({ id }) => id))].sort();
 
 function run(
@@ -30,13 +35,13 @@ function run(
   const checks = source.checks.map((check) => {
     const find = () => {
       if (check.id === throwing) throw new Error('a bug');
-      return [createProblem(check, {}, { command: 'true' })];
+      return [createProblem(check.variants[0], {}, { command: 'true' })];
     };
-    return { ...check, finder: { ...(check.finder as CheckFinder), find } };
+    return { ...check, find };
   });
   const checkInputs = Object.fromEntries(
     checks
-      .flatMap(({ finder }) => listInputs(finder))
+      .flatMap(listInputs)
       .map((name) => [name, () => (name === missing ? undefined : true)]),
   );
   const cluster = buildCluster();
@@ -51,19 +56,28 @@ function run(
   };
 }
 
-test('every check in the catalog has a finder', () => {
-  const found = sources.flatMap(({ checks }) => checks.filter(({ finder }) => finder));
-  expect(listIds(found)).toEqual(listIds(allChecks));
+test('every file that defines checks is in the list of its collector', async () => {
+  const files = globSync('exporter/**/*.ts').filter((file) =>
+    readFileSync(file, 'utf8').includes('new CheckList<'),
+  );
+  const modules = await Promise.all(files.map((file) => import(resolve(file))));
+  const listed = new Set(sources.flatMap(({ checks }) => checks));
+  const forgotten = files.filter((_, index) => {
+    const list = Object.values(modules[index]).find(
+      (each) => each instanceof CheckList,
+    );
+    return !list || [...list].some((check) => !listed.has(check));
+  });
+  expect(forgotten).toEqual([]);
+  expect(listIds([...listed])).toEqual(listIds(allChecks));
 });
 
 test.each(sources)(
   '$name: a missing input makes the checks that need it unknown, and no other',
   (source) => {
-    const select = (matches: (finder: CheckFinder) => boolean) =>
-      listIds(source.checks.filter(({ finder }) => finder && matches(finder)));
-    for (const missing of new Set(
-      source.checks.flatMap(({ finder }) => listInputs(finder)),
-    ))
+    const select = (matches: (check: Check) => boolean) =>
+      listIds(source.checks.filter(matches));
+    for (const missing of new Set(source.checks.flatMap(listInputs)))
       expect(run(source, { missing }), missing).toEqual({
         failing: select(({ needs }) => !needs.includes(missing)),
         unknown: select(({ needs, needsToResolve }) =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { CorosyncState } from '../../exporter/collectors/state.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
-import type { CorosyncState } from '../../exporter/corosync/state.ts';
 import { CorosyncChangeDetector } from '../../exporter/history/recording/corosync-changes.ts';
 import { buildCluster } from '../support/states.ts';
 

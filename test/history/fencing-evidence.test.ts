@@ -5,7 +5,7 @@ import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { AbsenceEvidence } from '../../exporter/model/absence.ts';
-import { describeAbsence } from '../../exporter/model/absence-lookup.ts';
+import { describeAbsence } from '../../exporter/model/absence-text.ts';
 import {
   type ClusterEvent,
   getAbsence,

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { CorosyncNetworkTrouble } from '../../exporter/collectors/corosync/links/checks.ts';
+import { CorosyncNetworkTrouble } from '../../exporter/collectors/corosync/checks/link-quality.ts';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { findCompleteSince } from '../../exporter/history/incidents/incidents.ts';

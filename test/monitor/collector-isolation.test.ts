@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
 import { collectors } from '../../exporter/collectors/index.ts';
-import { pacemakerCheckInputs } from '../../exporter/collectors/pacemaker/check-inputs.ts';
+import { pacemakerCheckInputs } from '../../exporter/collectors/pacemaker/checks/inputs.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';

@@ -24,7 +24,7 @@ test.each([
 ] as const)(
   'a reboot is refused if a check that can forbid it %s',
   (_, missingInputs, changes) => {
-    const check = corosyncCollector.checks.find(({ rebootRefusal }) => rebootRefusal);
+    const check = corosyncCollector.checks.find(({ id }) => id === 'CorosyncDown');
     const unknownChecks = new Map(check && [[check.id, { check, missingInputs }]]);
     expect(
       decideReboot({ ...buildCluster(), ...changes, unknownChecks }),

@@ -3,9 +3,8 @@ import { expect, test } from 'vitest';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 import { collectors } from '../../exporter/collectors/index.ts';
 import { parseDatabases } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
-import * as exporterChecks from '../../exporter/health/checks.ts';
+import { exporterChecks } from '../../exporter/health/checks.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import { listCheckDefinitionsInModule } from '../../exporter/model/check.ts';
 import { UNKNOWN_COMPONENT } from '../../exporter/model/component.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import type { RebootRefusal } from '../../exporter/model/reboot.ts';
@@ -292,10 +291,9 @@ test('a blocker that throws leaves the reboot unknown', () => {
 });
 
 test('every health check that can block a reboot says whether waiting helps, and gives a way out, also beside a missing vote', () => {
-  const blocking = [
-    ...collectors.flatMap(({ checks }) => checks),
-    ...listCheckDefinitionsInModule(exporterChecks),
-  ].filter(({ rebootRefusal }) => rebootRefusal.kind !== 'none');
+  const blocking = [...collectors.flatMap(({ checks }) => checks), ...exporterChecks]
+    .flatMap(({ variants }) => variants)
+    .filter(({ rebootRefusal }) => rebootRefusal.kind !== 'none');
   expect(blocking.length).toBeGreaterThan(50);
   const healthy = buildState({});
   const pair = buildState({ cluster: { nodes: 2 } });

@@ -18,7 +18,7 @@ import { removeSshToLocalNode } from '../../status/local-commands.ts';
 import { listCurrentProblems } from '../../status/problems.ts';
 import { formatList } from '../../util/text.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import type { ControlSocketFailure } from '../control-socket.ts';
+import type { ControlSocketFailure } from '../control-socket-failure.ts';
 import { type CheckJsonV1, createCheckErrorJsonV1 } from './json-v1.ts';
 import { createNodeProblemFilter } from './node-problems.ts';
 import {

@@ -1,6 +1,6 @@
 import type { ExporterConfig } from '../../config/config.ts';
 import type { CommandLine } from '../arguments.ts';
-import type { ControlSocketFailure } from '../control-socket.ts';
+import type { ControlSocketFailure } from '../control-socket-failure.ts';
 import { askRunningExporter, findControlSocketDirectory } from '../running-exporter.ts';
 import { formatJsonLine, printAndExit } from '../terminal.ts';
 import type { NagiosCheckResult } from './check.ts';

@@ -1,5 +1,5 @@
 import type { FailingCheckJsonV1 } from '../../http/api/failing-checks-v1.ts';
-import type { ControlSocketFailure } from '../control-socket.ts';
+import type { ControlSocketFailure } from '../control-socket-failure.ts';
 
 /** The output of `check --json`. Unlike the plugin output, it has no size limit. See docs/api.md. */
 export interface CheckJsonV1 {

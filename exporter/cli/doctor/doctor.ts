@@ -8,11 +8,11 @@ import { exitImmediately } from '../../../src/libc.ts';
 import type { ExporterConfig } from '../../config/config.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ListenAddress } from '../../config/settings.ts';
+import { sendControlRequest } from '../control-socket.ts';
 import {
   type ControlSocketFailure,
   explainControlSocketFailure,
-  sendControlRequest,
-} from '../control-socket.ts';
+} from '../control-socket-failure.ts';
 import { createOneShotMonitor } from '../create-monitor.ts';
 import { findControlSocketDirectory } from '../running-exporter.ts';
 import { escapeControlCharacters, printAndExit } from '../terminal.ts';

@@ -8,12 +8,12 @@ import {
 import { groupBy } from '../../util/group-by.ts';
 import { pluralize } from '../../util/text.ts';
 import { DOCS_URL } from '../../util/version.ts';
+import { sendControlRequest } from '../control-socket.ts';
 import {
   type ControlSocketFailure,
   explainControlSocketFailure,
   METRICS_ONLY_FAILURE,
-  sendControlRequest,
-} from '../control-socket.ts';
+} from '../control-socket-failure.ts';
 import { escapeControlCharacters } from '../terminal.ts';
 
 /** Before it replies, the exporter can refresh its collectors, and wait for the other nodes. */

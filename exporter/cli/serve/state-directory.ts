@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { lockExclusively } from '../../../src/libc.ts';
 import { waitUntil } from '../../util/deadline.ts';
 import { log } from '../../util/log.ts';
-import { getControlSocketPath } from '../control-socket.ts';
+import { getControlSocketPath } from '../control-socket-failure.ts';
 
 /** The state directory that is used if the environment variable STATE_DIRECTORY is not set. */
 export const DEFAULT_STATE_DIRECTORY = '/var/lib/corosync-exporter';

@@ -1,21 +1,34 @@
-import type { CorosyncState } from '../../corosync/state.ts';
-import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import type { Collector } from '../collector.ts';
-import { linkCheckInputs } from './checks/inputs.ts';
-import * as coreChecks from './checks.ts';
-import { configCheckInputs } from './config/check-inputs.ts';
-import * as configChecks from './config/checks.ts';
+import type { CorosyncState } from '../state.ts';
+import { blockedChecks } from './checks/blocked.ts';
+import { configDriftChecks } from './checks/config-drift.ts';
+import { availabilityChecks } from './checks/corosync-down.ts';
+import { cpgChecks } from './checks/cpg.ts';
+import { dropOutChecks } from './checks/drop-outs.ts';
+import { duplicateNodeChecks } from './checks/duplicate-node.ts';
+import { corosyncCheckInputs } from './checks/inputs.ts';
+import { linkInterfaceChecks } from './checks/link-interfaces.ts';
+import { linkQualityChecks } from './checks/link-quality.ts';
+import { linkChecks } from './checks/links.ts';
+import { nodeFailureChecks } from './checks/node-failures.ts';
+import { nodelistChecks } from './checks/nodelist.ts';
+import { nodeChecks } from './checks/nodes.ts';
+import { quorumLossChecks } from './checks/quorum-loss.ts';
+import { quorumProviderChecks } from './checks/quorum-provider.ts';
+import { rebootLockChecks } from './checks/reboot-lock.ts';
+import { stateDirChecks } from './checks/state-dir.ts';
+import { statsSelectionChecks } from './checks/stats-selection.ts';
+import { totemChecks } from './checks/totem.ts';
+import { voteChecks } from './checks/votes.ts';
 import { createConfigDriftReader } from './config/reader.ts';
-import * as cpgChecks from './cpg/checks.ts';
 import { createCpgReader } from './cpg/reader.ts';
-import * as linkChecks from './links/checks.ts';
 import { createLinkReader } from './links/reader.ts';
 import { configMetrics } from './metrics/config.ts';
 import { ipcConnectionMetrics } from './metrics/connections.ts';
 import { cpgMetrics } from './metrics/cpg.ts';
 import { corosyncDaemonMetrics } from './metrics/daemon.ts';
 import { networkMetrics } from './metrics/links.ts';
-import { membershipMetrics } from './metrics/quorum.ts';
+import { quorumMetrics } from './metrics/quorum.ts';
 import { rebootLockMetrics } from './metrics/reboot-lock.ts';
 import { defineMetricsForStatsMapKeys } from './metrics/stats.ts';
 import { votequorumMetrics } from './metrics/votequorum.ts';
@@ -26,7 +39,7 @@ export const corosyncCollector: Collector = {
   metrics: [
     ...corosyncDaemonMetrics,
     ...ipcConnectionMetrics,
-    ...membershipMetrics,
+    ...quorumMetrics,
     ...votequorumMetrics,
     ...networkMetrics,
     ...cpgMetrics,
@@ -35,10 +48,28 @@ export const corosyncCollector: Collector = {
   ],
   corosyncReaders: [createLinkReader, createCpgReader, createConfigDriftReader],
   discoverMetrics: defineMetricsForStatsMapKeys,
-  checks: [coreChecks, linkChecks, cpgChecks, configChecks]
-    .flatMap((module) => listCheckDefinitionsInModule(module))
-    .sort((a, b) => Number(a.reportsPastEvent ?? 0) - Number(b.reportsPastEvent ?? 0)),
-  checkInputs: { ...linkCheckInputs, ...configCheckInputs },
+  checks: [
+    ...availabilityChecks,
+    ...blockedChecks,
+    ...quorumLossChecks,
+    ...stateDirChecks,
+    ...quorumProviderChecks,
+    ...nodeChecks,
+    ...voteChecks,
+    ...rebootLockChecks,
+    ...duplicateNodeChecks,
+    ...dropOutChecks,
+    ...linkQualityChecks,
+    ...linkChecks,
+    ...totemChecks,
+    ...linkInterfaceChecks,
+    ...cpgChecks,
+    ...nodelistChecks,
+    ...configDriftChecks,
+    ...statsSelectionChecks,
+    ...nodeFailureChecks,
+  ],
+  checkInputs: corosyncCheckInputs,
   listSubjects,
 };
 

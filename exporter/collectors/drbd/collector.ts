@@ -1,11 +1,13 @@
 import { existsSync } from 'node:fs';
-import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import { createReading, NOT_INSTALLED } from '../../model/component.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { drbdCheckInputs } from './checks/inputs.ts';
-import * as checks from './checks.ts';
+import { moduleChecks } from './checks/module.ts';
+import { monitoringChecks } from './checks/monitoring.ts';
+import { replicaChecks } from './checks/replicas.ts';
+import { resourceChecks } from './checks/resources.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';
 import { DRBD_PROC_FILE, DrbdStatusReader } from './reader.ts';
@@ -17,7 +19,7 @@ import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
   name: 'drbd',
   metrics: drbdMetrics,
-  checks: listCheckDefinitionsInModule(checks),
+  checks: [...resourceChecks, ...replicaChecks, ...monitoringChecks, ...moduleChecks],
   checkInputs: drbdCheckInputs,
   createReader: ({ onChange }) =>
     withKernelModuleFault(

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, statSync } from 'node:fs';
-import type { CorosyncState } from '../../corosync/state.ts';
 import { createReading, NOT_INSTALLED } from '../../model/component.ts';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
+import type { CorosyncState } from '../state.ts';
 import { listPeerDisconnectEvents, listReplicaRecoveryEvents } from './events.ts';
 import {
   createHostToNodeNameMapper,

@@ -1,5 +1,5 @@
-import type { CorosyncState } from '../../corosync/state.ts';
 import type { ComponentReading } from '../../model/component.ts';
+import type { CorosyncState } from '../state.ts';
 
 /** A Corosync snapshot, extended with the state of DRBD on the local node. */
 export interface CorosyncStateWithDrbd extends CorosyncState {

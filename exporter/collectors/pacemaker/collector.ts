@@ -1,9 +1,18 @@
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
-import { pacemakerCheckInputs } from './check-inputs.ts';
-import { PacemakerDown } from './checks/monitoring.ts';
-import { pacemakerChecks } from './checks.ts';
+import { attributeSelectionChecks } from './checks/attribute-selection.ts';
+import { cloneChecks } from './checks/clones.ts';
+import { fencingChecks } from './checks/fencing.ts';
+import { fencingDisabledChecks } from './checks/fencing-disabled.ts';
+import { pacemakerCheckInputs } from './checks/inputs.ts';
+import { maintenanceChecks } from './checks/maintenance.ts';
+import { monitoringChecks, PacemakerDown } from './checks/monitoring.ts';
+import { nodeChecks } from './checks/nodes.ts';
+import { rebootChecks } from './checks/reboot.ts';
+import { resourceChecks } from './checks/resources.ts';
+import { sbdChecks } from './checks/sbd.ts';
+import { serviceChecks } from './checks/services.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { listResourceAndParentIds } from './lookup.ts';
 import { pacemakerMetrics } from './metrics.ts';
@@ -22,7 +31,19 @@ import type { CorosyncStateWithPacemaker } from './state.ts';
 export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
   name: 'pacemaker',
   metrics: pacemakerMetrics,
-  checks: pacemakerChecks,
+  checks: [
+    ...sbdChecks,
+    ...monitoringChecks,
+    ...nodeChecks,
+    ...fencingChecks,
+    ...resourceChecks,
+    ...rebootChecks,
+    ...cloneChecks,
+    ...maintenanceChecks,
+    ...fencingDisabledChecks,
+    ...serviceChecks,
+    ...attributeSelectionChecks,
+  ],
   checkInputs: pacemakerCheckInputs,
   createReader: ({ attributes, showsExitReasons, failingBeforeRestart, onChange }) =>
     new PacemakerStatusReader(

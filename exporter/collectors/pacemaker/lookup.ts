@@ -1,3 +1,6 @@
+// Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
+// a linear search inside a loop over the resources would be too slow.
+
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
@@ -7,10 +10,8 @@ import type {
   PacemakerNode,
   PacemakerResource,
   PacemakerState,
+  ResourceFailureEvent,
 } from './state.ts';
-
-// Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
-// a linear search inside a loop over the resources would be too slow.
 
 /** Lists the ID of a resource, and those of the group, clone and bundle that contain it. */
 export const listResourceAndParentIds = ({
@@ -142,9 +143,6 @@ export const findLastStartOrFailure = (
       (kind === 'started' || kind === 'promoted' || kind === 'failed') &&
       (onNode === undefined || node === onNode),
   );
-
-/** A failed operation of a resource, with the exit reason of its agent. */
-export type ResourceFailureEvent = Extract<ResourceManagerEvent, { kind: 'failed' }>;
 
 /** Lists the failures of one resource, the newest first. */
 export const listFailures = (state: WithEvents, id: string): ResourceFailureEvent[] =>

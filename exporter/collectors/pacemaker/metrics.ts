@@ -5,7 +5,7 @@ import {
   memoizeByIdentityAndDeepEquality,
   memoizeByObjectIdentity,
 } from '../../util/memoize.ts';
-import { isNodeJoiningPacemaker } from './problems/nodes.ts';
+import { isNodeJoiningPacemaker } from './checks/nodes.ts';
 import { isResourceConfirmedDown, isResourceStarting } from './resource-status.ts';
 import { listResourcesOnNode } from './services/failover.ts';
 import {

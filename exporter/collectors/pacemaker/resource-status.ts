@@ -10,11 +10,15 @@ import {
   listPrimitivesByOwnOrParentId,
   listResourceAndParentIds,
   listResourcesOrderedAfter,
-  type ResourceFailureEvent,
 } from './lookup.ts';
 import { getIfKnown } from './parse/attribute-sets.ts';
 import { isCibFalse } from './parse/values.ts';
-import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
+import type {
+  PacemakerResource,
+  PacemakerState,
+  ResourceFailureEvent,
+  ResourceInstance,
+} from './state.ts';
 
 /** Whether a resource is a fence device. */
 export const isFenceDevice = ({ agent }: Pick<PacemakerResource, 'agent'>): boolean =>

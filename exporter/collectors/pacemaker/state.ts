@@ -1,8 +1,7 @@
-import type { CorosyncState } from '../../corosync/state.ts';
 import type { ComponentReading } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
+import type { CorosyncState } from '../state.ts';
 import type { ResourceObstacle } from './causes.ts';
-import type { ResourceFailureEvent } from './lookup.ts';
 import type { Cib } from './parse/cib.ts';
 
 /** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */
@@ -488,3 +487,6 @@ export interface LocationBan {
  * exists, but is damaged, inaccessible or too large.
  */
 export type SavedServices = 'wanted' | 'none' | 'unreadable';
+
+/** A failed operation of a resource, with the exit reason of its agent. */
+export type ResourceFailureEvent = Extract<ResourceManagerEvent, { kind: 'failed' }>;

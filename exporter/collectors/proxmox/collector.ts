@@ -1,11 +1,18 @@
-import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
+import { daemonChecks } from './checks/daemons.ts';
+import { failedNodeGuestChecks } from './checks/failed-node-guests.ts';
+import { guestChecks } from './checks/guests.ts';
 import { proxmoxCheckInputs } from './checks/inputs.ts';
-import * as checks from './checks.ts';
+import { nodeChecks } from './checks/nodes.ts';
+import { quorumChecks } from './checks/quorum.ts';
+import { standaloneChecks } from './checks/standalone.ts';
+import { storageChecks } from './checks/storage.ts';
+import { unprotectedGuestChecks } from './checks/unprotected-guests.ts';
+import { watchdogChecks } from './checks/watchdog-conflicts.ts';
 import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { proxmoxMetrics } from './metrics.ts';
@@ -23,7 +30,17 @@ import {
 export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
   name: 'proxmox',
   metrics: proxmoxMetrics,
-  checks: listCheckDefinitionsInModule(checks),
+  checks: [
+    ...storageChecks,
+    ...daemonChecks,
+    ...quorumChecks,
+    ...unprotectedGuestChecks,
+    ...nodeChecks,
+    ...guestChecks,
+    ...failedNodeGuestChecks,
+    ...watchdogChecks,
+    ...standaloneChecks,
+  ],
   checkInputs: proxmoxCheckInputs,
   createReader: ({ onChange, failingBeforeRestart }) =>
     new ProxmoxHaStatusReader(undefined, onChange, failingBeforeRestart),

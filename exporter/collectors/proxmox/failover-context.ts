@@ -1,6 +1,6 @@
 import { VotequorumFlag } from '../../../src/index.ts';
-import type { CorosyncState } from '../../corosync/state.ts';
 import { keepsQuorumWithoutNode } from '../../corosync/votequorum.ts';
+import type { CorosyncState } from '../state.ts';
 import type { GuestOnNode, ProxmoxState } from './state.ts';
 
 /**

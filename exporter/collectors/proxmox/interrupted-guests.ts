@@ -1,4 +1,4 @@
-import type { NodeJoinLeaveStats } from '../../corosync/state.ts';
+import type { NodeJoinLeaveStats } from '../../model/history-state.ts';
 import { HOUR_SECONDS } from '../../util/time.ts';
 import type { InterruptedGuestsByNodeId, ProxmoxState } from './state.ts';
 

@@ -1,5 +1,4 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import type { CorosyncState } from '../../corosync/state.ts';
 import {
   type ComponentReading,
   createReading,
@@ -12,7 +11,8 @@ import type { ComponentStatusReader, ComponentStatusReadResult } from '../collec
 import { classifyDaemonWithoutStatus, detectDaemon } from '../daemon.ts';
 import { isKnownHelperFormat } from '../helper-format.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
-import { ProxmoxGuestsOutsideHaDown } from './checks.ts';
+import type { CorosyncState } from '../state.ts';
+import { ProxmoxGuestsOutsideHaDown } from './checks/failed-node-guests.ts';
 import {
   isClusterFilesystemStale,
   listOnlineNodeIds,

@@ -1,6 +1,6 @@
-import type { CorosyncState } from '../../corosync/state.ts';
 import type { ComponentReading } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
+import type { CorosyncState } from '../state.ts';
 
 /** A cluster snapshot that includes the state of Proxmox VE. */
 export interface CorosyncStateWithProxmox extends CorosyncState {

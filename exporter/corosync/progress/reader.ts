@@ -4,7 +4,7 @@ import type { NamedStepExceptionGuard } from '../../util/exception-guard.ts';
 import { getFailureDetectionSeconds } from '../config.ts';
 import type { CorosyncSession } from '../session.ts';
 import type { CorosyncSnapshotReaderOptions } from '../snapshot-reader-options.ts';
-import type { CorosyncState } from '../state.ts';
+import type { LocalCorosyncSnapshot } from '../state.ts';
 import type { TrackedCorosyncState } from '../tracked-state.ts';
 import { TOKEN_AGE_KEY } from './announcements.ts';
 import { BlockedTimeMeter } from './blocked-time.ts';
@@ -20,7 +20,7 @@ const MAX_TOKEN_HOLD_SHARE = 0.4;
 
 /** The part of a snapshot that says whether Corosync makes progress. */
 export type ProgressSnapshot = Pick<
-  CorosyncState,
+  LocalCorosyncSnapshot,
   | 'isGathering'
   | 'isTokenOverdue'
   | 'blockedSeconds'
@@ -79,7 +79,7 @@ export class TotemProgressReader {
   getSnapshot({
     up,
     syncing,
-  }: Pick<CorosyncState, 'up' | 'syncing'>): ProgressSnapshot {
+  }: Pick<LocalCorosyncSnapshot, 'up' | 'syncing'>): ProgressSnapshot {
     const isStable = up && !syncing;
     const canCountTicks = this.#canCountTicks;
     // The connection to a restarted Corosync has to wait until no change is in progress.

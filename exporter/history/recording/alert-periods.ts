@@ -1,4 +1,3 @@
-import { CorosyncNodeWithoutQuorum } from '../../collectors/corosync/checks.ts';
 import { getEventId } from '../../formats/event-id.ts';
 import type { AlertPeriodEvent, ClusterEvent } from '../../model/event.ts';
 import { type Alert, formatProblemSummary } from '../../model/problem.ts';
@@ -84,7 +83,7 @@ export class AlertPeriodRecorder {
 
   /** The rings show a loss of quorum, but a node that has had none since its start lost none. */
   #isRecorded({ check }: Alert): boolean {
-    if (check.id === CorosyncNodeWithoutQuorum.id) return !this.#store.hasHadQuorum;
+    if (check.id === 'CorosyncNodeWithoutQuorum') return !this.#store.hasHadQuorum;
     return check.isRecordedInHistory === true;
   }
 

@@ -1,5 +1,5 @@
 import { getLocalNodeName, type RunningCorosyncConfig } from '../../corosync/config.ts';
-import type { CorosyncState } from '../../corosync/state.ts';
+import type { LocalCorosyncSnapshot } from '../../corosync/state.ts';
 import {
   countConfiguredVotes,
   lowersExpectedVotesAutomatically,
@@ -8,14 +8,14 @@ import type { OperatorEvent } from '../../model/operator-event.ts';
 
 /** Finds the operator's changes to a running Corosync by comparing consecutive snapshots. */
 export class CorosyncChangeDetector {
-  #previous: CorosyncState | undefined;
+  #previous: LocalCorosyncSnapshot | undefined;
   /** The last configuration that had hashes. A refused reload leaves none. */
   #config: RunningCorosyncConfig | undefined;
   /** Whether corosync.conf could not be read at the last attempt. */
   #isFileUnknown: boolean | undefined;
 
   /** Returns the changes since the last snapshot that had a confirmed configuration. */
-  update(state: CorosyncState): OperatorEvent[] {
+  update(state: LocalCorosyncSnapshot): OperatorEvent[] {
     if (!state.up) this.#previous = undefined;
     const { configuration, votes, time } = state;
     if (!state.configurationConfirmed || !configuration) return [];
@@ -45,8 +45,8 @@ export class CorosyncChangeDetector {
 
 /** Whether the expected votes have changed in a way that Corosync does not cause by itself. */
 function hasOperatorSetExpectedVotes(
-  previous: CorosyncState,
-  state: CorosyncState,
+  previous: LocalCorosyncSnapshot,
+  state: LocalCorosyncSnapshot,
 ): boolean {
   const [before, now] = [previous.votes, state.votes];
   if (!before || !now || lowersExpectedVotesAutomatically(now)) return false;

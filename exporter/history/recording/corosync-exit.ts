@@ -1,5 +1,5 @@
 import { COROSYNC_PID_FILE, type CorosyncFileAccess } from '../../corosync/client.ts';
-import type { CorosyncState } from '../../corosync/state.ts';
+import type { LocalCorosyncSnapshot } from '../../corosync/state.ts';
 import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../../util/deadline.ts';
 
 /** Calls to a Corosync that has died can occupy every thread of the pool. */
@@ -43,7 +43,7 @@ export class CorosyncExitDetector {
     up,
     outage,
     offlineNode,
-  }: Pick<CorosyncState, 'up' | 'outage' | 'offlineNode'>): Promise<boolean> {
+  }: Pick<LocalCorosyncSnapshot, 'up' | 'outage' | 'offlineNode'>): Promise<boolean> {
     if (up) this.#ownFile ??= await this.#readPidFile();
     if (up || outage !== 'stopped' || this.#ownFile?.id === undefined) return false;
     const file = await this.#readPidFile();

@@ -2,7 +2,7 @@ import { findReportedAbsence, reportsAbsentNode } from '../../health/consequence
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { explainAbsence } from '../../model/absence.ts';
-import { describeAbsence } from '../../model/absence-lookup.ts';
+import { describeAbsence } from '../../model/absence-text.ts';
 import {
   createAlertProgressFinder,
   describeAlertProgress,

@@ -1,6 +1,6 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../../src/index.ts';
+import type { CorosyncState } from '../../collectors/state.ts';
 import { findLocalNode, getConfigIfUpToDate } from '../../corosync/config.ts';
-import type { CorosyncState } from '../../corosync/state.ts';
 import { hasVotequorumFlag } from '../../corosync/votequorum.ts';
 import { type AddSeries, collectSeries, type Subsystem } from './subsystem.ts';
 

@@ -5,8 +5,8 @@ import {
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { assessServices } from '../../../exporter/collectors/pacemaker/services/assessment.ts';
 import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/services/failover-status.ts';
-import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/services/service-status.ts';
 import { LEVEL_AND_TEXT_BY_STATUS_KIND } from '../../../exporter/collectors/pacemaker/services/services.ts';
+import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/services/status-kinds.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { createReading } from '../../../exporter/model/component.ts';
 import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';

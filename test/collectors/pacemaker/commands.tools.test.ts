@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { PacemakerFenceRace } from '../../../exporter/collectors/pacemaker/checks/fencing.ts';
-import { findFenceRace } from '../../../exporter/collectors/pacemaker/problems/fencing.ts';
+import {
+  findFenceRace,
+  PacemakerFenceRace,
+} from '../../../exporter/collectors/pacemaker/checks/fencing.ts';
 import { buildCluster } from '../../support/states.ts';
 import { extractFix } from './assess.ts';
 import { clone, group, primitive, Scheduler } from './scheduler.ts';

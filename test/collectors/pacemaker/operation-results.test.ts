@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
-import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks/resources.ts';
+import {
+  findRepeatedFailures,
+  PacemakerResourceFailing,
+} from '../../../exporter/collectors/pacemaker/checks/resources.ts';
 import {
   adoptRolesFromMonitors,
   listFailCounts,
   markFailuresIgnoredByOnFail,
 } from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
-import { findRepeatedFailures } from '../../../exporter/collectors/pacemaker/problems/resources.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 
 const monitor = (rc: number) => ({ task: 'monitor', interval: '10000ms', rc: `${rc}` });

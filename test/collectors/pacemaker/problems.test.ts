@@ -1,12 +1,14 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks/resources.ts';
+import {
+  findRepeatedFailures,
+  PacemakerResourceFailing,
+} from '../../../exporter/collectors/pacemaker/checks/resources.ts';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
   parseRebootSimulation,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
-import { findRepeatedFailures } from '../../../exporter/collectors/pacemaker/problems/resources.ts';
 import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/services/failover.ts';
 import type {
   PacemakerResource,

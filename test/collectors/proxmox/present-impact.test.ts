@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import {
   findGuestsNotRestartedAfterNodeFailure,
   findUnmanagedGuestsOnFailedNodes,
+  ProxmoxGuestsOutsideHaDown,
 } from '../../../exporter/collectors/proxmox/checks/failed-node-guests.ts';
-import { ProxmoxGuestsOutsideHaDown } from '../../../exporter/collectors/proxmox/checks.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';

@@ -1,6 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findGuestProblems } from '../../../exporter/collectors/proxmox/checks/guests.ts';
 import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
 import { predictGuestFailovers } from '../../../exporter/collectors/proxmox/failover.ts';
 import type { QuorumAndPeerReportsByNode } from '../../../exporter/collectors/proxmox/failover-context.ts';
@@ -146,7 +145,7 @@ export function assessState(
     ...proxmoxCollector.checkInputs,
     context: () => context,
     quorumMargins: () => true,
-    guestProblems: () => findGuestProblems(predictGuestFailovers(state, context)),
+    predictions: () => predictGuestFailovers(state, context),
   };
   return {
     problems: runCollectorChecks(

@@ -3,8 +3,13 @@ import {
   isUnableToFormCluster,
 } from '../../../corosync/membership.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
+
+/** The check of a Corosync that blocks its clients. */
+export const blockedChecks = new CheckList<CorosyncCheckInputs>();
 
 /** For how long Corosync may be blocked, in one membership change or within three minutes. */
 export const MAX_BLOCKED_SECONDS = 90;
@@ -53,6 +58,39 @@ type Inputs = FinderInputs<
   | 'recentBlockedTime'
   | 'isBlockedTimeComplete'
 >;
+
+/** Two failing reads with one passing read between them are at most this far apart. */
+const ONE_PASSING_READ_SECONDS = 33;
+
+/** Fails when Corosync is forming a new membership. It fires if that lasts, or takes half of the time. */
+export const CorosyncSyncStuck = blockedChecks.define({
+  id: 'CorosyncSyncStuck',
+  severity: 'critical',
+  pendingSeverity: 'warning',
+  forSeconds: MAX_BLOCKED_SECONDS,
+  // Without the blocked time, as on Corosync 2, the failing reads must add up instead.
+  pendingFlapWindowSeconds: ONE_PASSING_READ_SECONDS,
+  isRecordedInHistory: true,
+  labels: ['node'],
+  summary: 'Corosync on {node} has no stable membership',
+  impact:
+    'Pacemaker, /etc/pve and all other clients of Corosync are blocked during each membership change.',
+  inhibitedBy: ['CorosyncDown'],
+  perInstance: true,
+  isLikelyCause: true,
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
+  needs: ['up', 'syncing', 'localNodeName'],
+  uses: [
+    'votes',
+    'quorum',
+    'totem',
+    'isTokenOverdue',
+    'isGathering',
+    'recentBlockedTime',
+    'isBlockedTimeComplete',
+  ],
+  find: findBlockedCorosync,
+});
 
 /** Reports a Corosync that is changing its membership, or has been blocked for half of the time. */
 export function* findBlockedCorosync(

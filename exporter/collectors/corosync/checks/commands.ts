@@ -1,7 +1,7 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { Node } from '../../../model/node.ts';
 import { compareConfigHashes } from '../../../model/peers.ts';
 import { wrapCommandInSsh } from '../../../util/shell.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The default path of Corosync's configuration file. */
 export const COROSYNC_CONF_PATH = '/etc/corosync/corosync.conf';

@@ -1,6 +1,7 @@
 import type { ChangedAddress } from '../../../corosync/config.ts';
 import { findMemberNodes } from '../../../corosync/membership.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { type Node, wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { type ConfigAgreement, compareConfigHashes } from '../../../model/peers.ts';
 import {
@@ -12,13 +13,22 @@ import {
 } from '../../../model/pending-changes.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
+import {
+  COROSYNC_UNAVAILABLE_INHIBITORS,
+  NO_STABLE_QUORUM_INHIBITORS,
+} from '../../inhibitors.ts';
 import { describeQuorumConflict } from '../config/quorum-conflicts.ts';
 import {
   COROSYNC_CONF_PATH,
   formatConfigDiffCommand,
   formatDiffBetweenGroups,
 } from './commands.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
+
+/** The checks of settings that differ between nodes, or between a file and the running daemon. */
+export const configDriftChecks = new CheckList<CorosyncCheckInputs>();
 
 type ChangeInputs = FinderInputs<
   'configuration' | 'peerReports',
@@ -27,6 +37,33 @@ type ChangeInputs = FinderInputs<
 
 /** A restart of corosync-qdevice interrupts its vote, so the message does not suggest it. */
 const SHOW_QDEVICE = 'corosync-qdevice-tool -s   # the alert reference has the fix';
+
+/** Fails when Corosync has rejected the last reload of corosync.conf. */
+export const CorosyncConfigReloadFailed = configDriftChecks.define({
+  id: 'CorosyncConfigReloadFailed',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Reloading corosync.conf failed on {node}',
+  impact:
+    'Corosync keeps its old configuration, and will not start if the file is invalid.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  perInstance: true,
+  rebootRefusal: {
+    nodes: 'node',
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'The settings of {node} cannot be compared with those of the other nodes until a reload succeeds. Correct corosync.conf, and see the runbook "Reload Corosync".',
+  },
+  needs: ['configuration', 'localNodeName'],
+  needsToResolve: ['currentConfiguration'],
+  uses: ['changedAddresses'],
+  *find({ configuration, localNodeName: node, changedAddresses }, check) {
+    if (!configuration.reloadFailed) return;
+    yield createProblem(check, { node }, explainRejectedReload(changedAddresses));
+  },
+});
 
 /** Returns the cause of a reload that the local Corosync has rejected, and the next step. */
 export function explainRejectedReload(
@@ -46,6 +83,31 @@ export function explainRejectedReload(
       'corosync -t   # if it passes, CorosyncConfigReloadFailed in the alert reference shows how to change an address',
   };
 }
+
+/** Fails when a node runs with a different configuration than most others. */
+export const CorosyncConfigDiffers = configDriftChecks.define({
+  id: 'CorosyncConfigDiffers',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The Corosync configuration of {node} differs',
+  impact: 'The node may fail to rejoin the cluster after a restart.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    nodes: {
+      chosenByProblem:
+        '{node}. If config_version differs, the refusal is harmful, and includes every node that lacks the highest one',
+    },
+    kind: 'unknown',
+    permanent: true,
+    wayOut:
+      'Give all nodes the same corosync.conf, and see the runbook "Reload Corosync". If the difference is intended, and all nodes have the same config_version, repeat the command with --accept-unknown.',
+  },
+  needs: ['configuration', 'peerReports'],
+  needsToResolve: ['currentConfiguration', 'reportsOfAllMembers'],
+  uses: ['localId'],
+  find: findNodesWithDifferingConfig,
+});
 
 /** Finds the nodes whose running configuration differs from the most common one. */
 export function* findNodesWithDifferingConfig(
@@ -127,6 +189,23 @@ function findOutliers(
   return outliers;
 }
 
+/** Fails when corosync.conf on a node differs from the running configuration. */
+export const CorosyncConfigNotLoaded = configDriftChecks.define({
+  id: 'CorosyncConfigNotLoaded',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'corosync.conf on {node} has unapplied changes',
+  impact:
+    'After a restart, the node could be isolated from nodes that still use the old settings.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
+  needs: ['configuration', 'peerReports'],
+  needsToResolve: ['configFile'],
+  uses: ['members', 'localId', 'changedAddresses'],
+  find: findUnappliedConfigChanges,
+});
+
 /** Finds the nodes on which corosync.conf was not loaded. */
 export function* findUnappliedConfigChanges(
   state: ChangeInputs,
@@ -180,6 +259,22 @@ export function* findUnappliedConfigChanges(
     }
   }
 }
+
+/** Fails when the certificates of the quorum device have changed since corosync-qdevice started. */
+export const CorosyncQdeviceCertificatesNotLoaded = configDriftChecks.define({
+  id: 'CorosyncQdeviceCertificatesNotLoaded',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'corosync-qdevice on {node} uses old certificates',
+  impact: 'The quorum server can refuse its next connection.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { nodes: 'node', kind: 'harmful', permanent: true },
+  needs: ['configuration', 'peerReports'],
+  needsToResolve: ['pendingChanges'],
+  uses: ['localId'],
+  find: findUnappliedCertChanges,
+});
 
 /** Finds the nodes on which the qdevice certificates were not loaded. */
 export function* findUnappliedCertChanges(

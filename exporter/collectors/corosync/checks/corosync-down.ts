@@ -1,23 +1,59 @@
-import {
-  describeAbsence,
-  describeMoment,
-  findOpenAbsence,
-  isFailedStart,
-} from '../../../model/absence-lookup.ts';
+import { findOpenAbsence, isFailedStart } from '../../../model/absence-lookup.ts';
+import { describeAbsence, describeMoment } from '../../../model/absence-text.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import {
   COROSYNC_UNREACHABLE_DESCRIPTIONS,
   SHOW_COROSYNC_LOG,
 } from '../../../model/corosync-unreachable.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
+import { COROSYNC_UNAVAILABLE_INHIBITORS } from '../../inhibitors.ts';
 import { COROSYNC_CONF_PATH, SEE_START_RUNBOOK } from './commands.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
 import { findCrashLoop, findEndOfLastStop, isStopped } from './local-stops.ts';
+
+/** The checks of whether the exporter can reach the local Corosync. */
+export const availabilityChecks = new CheckList<CorosyncCheckInputs>();
 
 type Inputs = FinderInputs<
   'up' | 'localNodeName' | 'manager' | 'events' | 'time',
   'outage' | 'localId' | 'offlineNode' | 'isExitHidden'
 >;
+
+/** Fails when the exporter cannot reach Corosync on the local node, or that Corosync keeps crashing. */
+export const CorosyncDown = availabilityChecks.defineVariants(
+  {
+    id: 'CorosyncDown',
+    severity: 'critical',
+    forSeconds: 20,
+    labels: ['node'],
+    impact:
+      'Services that need Corosync can be stopped, blocked or unmanaged there. Without fencing, they can keep running while another node starts them too.',
+    inhibitedBy: ['ProxmoxStandalone'],
+    perInstance: true,
+    isLikelyCause: true,
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
+    needs: ['up', 'localNodeName', 'manager', 'events', 'time'],
+    uses: ['outage', 'localId', 'offlineNode', 'isExitHidden'],
+    find: findCorosyncDown,
+  },
+  {
+    unresponsive: {
+      summary: 'Corosync on {node} is not responding',
+    },
+    looping: {
+      forSeconds: 0,
+      summary: 'Corosync on {node} keeps stopping',
+    },
+    inaccessible: {
+      statusSeverity: 'unknown',
+      summary: 'The exporter cannot access Corosync on {node}',
+      impact: 'The node is not monitored. Corosync itself may be healthy.',
+    },
+  },
+);
 
 /** Reports a local Corosync that does not respond or keeps crashing, with what the node knows about the reason. */
 export function* findCorosyncDown(
@@ -86,3 +122,27 @@ function explainStop({
     ? { explanation: describeAbsence(absence, time), command: start }
     : undefined;
 }
+
+/** Fails when Corosync responds, but refuses some of the exporter's connections. */
+export const CorosyncConnectionFailed = availabilityChecks.define({
+  id: 'CorosyncConnectionFailed',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Corosync on {node} refuses some connections',
+  impact: 'Some metrics are missing, and the checks that need them do not run.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'Each check that lacks its data because of this makes the reboot unknown by itself.',
+  },
+  needs: ['up', 'localNodeName'],
+  uses: ['outage'],
+  *find({ up, outage, localNodeName: node }, check) {
+    if (!up || outage === undefined) return;
+    const { explanation: cause, command } = COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+    yield createProblem(check, { node }, { cause, command });
+  },
+});

@@ -14,13 +14,17 @@ interface DerivedInputs {
   readonly linkFaults: readonly LinkQualityFault[];
   readonly latencyLimit: LinkLatencyLimit | undefined;
   readonly faultyRings: CheckInput<readonly boolean[]>;
+  // With these three, the configuration of every node is known.
+  readonly currentConfiguration: true | undefined;
+  readonly configFile: true | undefined;
+  readonly reportsOfAllMembers: true | undefined;
 }
 
-/** The inputs that the checks of links and the totem protocol can declare. */
-export type LinkCheckInputs = CheckInputs & DerivedInputs;
+/** The inputs that a Corosync check can declare. */
+export type CorosyncCheckInputs = CheckInputs & DerivedInputs;
 
-/** Derives the inputs of the checks of links and the totem protocol. */
-export const linkCheckInputs: CheckInputReaders<
+/** Derives the inputs of the Corosync checks from a snapshot. */
+export const corosyncCheckInputs: CheckInputReaders<
   CorosyncStateWithPlatform,
   DerivedInputs
 > = {
@@ -28,4 +32,11 @@ export const linkCheckInputs: CheckInputReaders<
   latencyLimit: getLinkLatencyLimit,
   // Only Corosync 2 has redundant rings. They are read together with the totem statistics.
   faultyRings: ({ faultyRings, totem }) => faultyRings ?? (totem && NOT_APPLICABLE),
+  currentConfiguration: ({ configurationConfirmed }) =>
+    configurationConfirmed || undefined,
+  configFile: ({ pendingChanges, isConfigFileUnknown }) =>
+    (pendingChanges && !isConfigFileUnknown) || undefined,
+  // An exporter that restarts sends no report for a moment.
+  reportsOfAllMembers: ({ members = [], peerReports }) =>
+    members.every((id) => id in peerReports) || undefined,
 };

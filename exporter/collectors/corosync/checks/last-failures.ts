@@ -1,9 +1,10 @@
-import type { CorosyncState, NodeJoinLeaveStats } from '../../../corosync/state.ts';
 import type { Absence } from '../../../model/absence.ts';
 import { findLastAbsence } from '../../../model/absence-lookup.ts';
 import { type ClusterEvent, getAbsence, isNodeFailure } from '../../../model/event.ts';
+import type { NodeJoinLeaveStats } from '../../../model/history-state.ts';
 import type { Node } from '../../../model/node.ts';
 import { listDeparturesOfNode } from '../../../model/node-departures.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The last time that a node has left without a clean shutdown, or was fenced after one. */
 export interface LastFailure {

@@ -2,10 +2,8 @@ import {
   findLowestNodeWithExporter,
   findMemberNodes,
 } from '../../../corosync/membership.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
-import { type Absence, listNodesThatLostContact } from '../../../model/absence.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
-import { type ClusterEvent, getAbsence, isNodeFailure } from '../../../model/event.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import {
   getNodeMetricLabels,
   type Node,
@@ -17,7 +15,12 @@ import {
   type ProblemCauseCommandAndOptions,
 } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import type { FinderInputs } from '../../check-inputs.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
+import {
+  LINK_QUALITY_INHIBITORS,
+  NO_STABLE_QUORUM_INHIBITORS,
+} from '../../inhibitors.ts';
+import type { CorosyncState } from '../../state.ts';
 import { formatRoundTripAsMilliseconds } from '../links/quality/describe.ts';
 import type { LinkFaultLocation } from '../links/quality/fault-location.ts';
 import {
@@ -26,15 +29,11 @@ import {
   type LinkQualityFaultKind,
 } from '../links/quality/faults.ts';
 import type { LinkLatencyLimit } from '../links/quality/limits.ts';
-import {
-  isFaultStillRecurring,
-  NETWORK_FAULT_LOOKBACK_SECONDS,
-} from '../links/quality/recurrence.ts';
-import type { LinkCheckInputs } from './inputs.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
+import { findPacketLoss } from './totem.ts';
 
-/** One drop-out can be a replugged cable. `CorosyncNodeVanished` reports that. */
-const MIN_DROP_OUTS = 2;
-const SHOW_LINK_STATISTICS = 'ip -statistics -statistics link';
+/** The checks of links that are unstable or slow, or have a small MTU. */
+export const linkQualityChecks = new CheckList<CorosyncCheckInputs>();
 
 /**
  * The alert delay for a fault of one pair in a larger cluster. A node's fault looks like that
@@ -50,7 +49,7 @@ interface Variants {
 }
 
 type Inputs = Pick<
-  LinkCheckInputs,
+  CorosyncCheckInputs,
   'linkFaults' | 'configuration' | 'members' | 'localId'
 >;
 type InputsWithReports = Inputs & Pick<CorosyncState, 'peerReports'>;
@@ -86,6 +85,71 @@ export function* findDegradedLinks(
     );
   }
 }
+
+/**
+ * Fails when a link keeps flapping or losing packets, or when Corosync loses tokens or
+ * messages although no node has joined or left.
+ */
+export const CorosyncNetworkTrouble = linkQualityChecks.defineVariants(
+  {
+    id: 'CorosyncNetworkTrouble',
+    severity: 'warning',
+    // No delay, because the check fails only after the third loss.
+    forSeconds: 0,
+    isRecordedInHistory: true,
+    labels: ['link', 'node', 'node_id'],
+    impact:
+      'Pacemaker, /etc/pve and other clients of Corosync can already be blocked at times. Nodes can drop out of the cluster and be fenced.',
+    inhibitedBy: LINK_QUALITY_INHIBITORS,
+    perInstance: true,
+    rebootRefusal: {
+      nodes: {
+        chosenByProblem:
+          'the nodes that are not at fault, unless another link is stable',
+      },
+      kind: 'harmful',
+      permanent: false,
+    },
+    needs: ['linkFaults', 'peerReports', 'events', 'time', 'localNodeName'],
+    needsToResolve: ['totem'],
+    uses: ['configuration', 'members', 'localId', 'links', 'recentTotemErrors'],
+    find: (state, check) => [
+      ...findDegradedLinks(state, check, 'unstable', (fault) =>
+        explainUnstableLink(state, fault),
+      ),
+      ...findPacketLoss(state, check.unlocated),
+    ],
+  },
+  {
+    unlocated: {
+      forSeconds: MINUTE_SECONDS,
+      labels: ['node'],
+      summary: 'Corosync on {node} is losing packets',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'Corosync recovers from these losses, and the other variants refuse once a link is found to be unstable.',
+      },
+      // A node that pauses or drops out takes the links of the healthy nodes down, too.
+      inhibitedBy: [
+        ...NO_STABLE_QUORUM_INHIBITORS,
+        'CorosyncStarved',
+        'CorosyncNodeDroppingOut',
+      ],
+    },
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} between {peer} and {node} is unstable',
+    },
+    node: {
+      summary: 'Link {link} of {node} is unstable',
+    },
+    network: {
+      labels: ['link'],
+      summary: 'Link {link} is unstable between several nodes',
+    },
+  },
+);
 
 /** Returns the cause and the next step for a link that flaps or loses packets. */
 export function explainUnstableLink(
@@ -138,6 +202,39 @@ function hasWorkingSpareLink(
   });
 }
 
+/** Fails when the round trip on a link stays above the limit of the cluster's platform. */
+export const CorosyncLinkSlow = linkQualityChecks.defineVariants(
+  {
+    id: 'CorosyncLinkSlow',
+    severity: 'warning',
+    // No delay, because the check fails only after three slow readings in a row.
+    forSeconds: 0,
+    isRecordedInHistory: true,
+    labels: ['link', 'node', 'node_id'],
+    impact:
+      'Cluster messages are delayed. If the delay grows, nodes can drop out of the cluster and be fenced.',
+    inhibitedBy: LINK_QUALITY_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because:
+        'A slow link still delivers all messages, and CorosyncNetworkTrouble refuses if it loses some.',
+    },
+    needs: ['linkFaults', 'latencyLimit', 'configuration', 'members'],
+    needsToResolve: ['links'],
+    uses: ['localId'],
+    find: (state, check) =>
+      findDegradedLinks(state, check, 'slow', (fault) => explainSlowLink(state, fault)),
+  },
+  {
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} between {peer} and {node} is slow',
+    },
+    node: { summary: 'Link {link} of {node} is slow' },
+    network: { labels: ['link'], summary: 'Link {link} is slow between several nodes' },
+  },
+);
+
 /** Returns the cause and the next step for a link whose round trip exceeds the limit. */
 export function explainSlowLink(
   state: Inputs & { readonly latencyLimit: LinkLatencyLimit },
@@ -162,6 +259,53 @@ export function explainSlowLink(
     command: sender ? wrapCommandInSshIfRemote(sender, state.localId, ping) : ping,
   };
 }
+
+/** Fails when knet has found a smaller MTU between some nodes than between others on one link. */
+export const CorosyncLinkMtuMismatch = linkQualityChecks.defineVariants(
+  {
+    id: 'CorosyncLinkMtuMismatch',
+    severity: 'warning',
+    // After a change of the MTU on all nodes, each notices it at its own time.
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['link', 'node', 'node_id'],
+    impact:
+      'Large packets can be lost whenever knet has to find the MTU again, which can stall the cluster.',
+    inhibitedBy: [
+      ...LINK_QUALITY_INHIBITORS,
+      // knet takes a lost probe for one that was too large.
+      { id: 'CorosyncNetworkTrouble', equal: 'link' },
+    ],
+    rebootRefusal: {
+      nodes: 'node',
+      kind: 'unknown',
+      permanent: false,
+      wayOut:
+        'The cluster can stall when {node} rejoins, so set the same MTU on all of link {link}. If the reboot is to do that, repeat the command with --accept-unknown.',
+    },
+    needs: ['linkFaults', 'peerReports', 'configuration', 'members'],
+    needsToResolve: ['links'],
+    uses: ['localId'],
+    find: (state, check) =>
+      findDegradedLinks(state, check, 'smallMtu', (fault) =>
+        explainSmallMtu(state, fault),
+      ),
+  },
+  {
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} from {peer} to {node} has a low MTU',
+    },
+    node: { summary: 'Link {link} of {node} has a smaller MTU' },
+    network: {
+      labels: ['link'],
+      summary: 'The MTU of link {link} differs between nodes',
+      rebootRefusal: {
+        kind: 'none',
+        because: 'A tunnel between two sites has a smaller MTU by design.',
+      },
+    },
+  },
+);
 
 /** Returns the cause and the next step for a link whose MTU is smaller between some nodes. */
 export function explainSmallMtu(
@@ -192,62 +336,3 @@ const runOnCulprit = (
   location.scope === 'network'
     ? command
     : wrapCommandInSshIfRemote(location.node, localId, command);
-
-/**
- * Finds the members that the network keeps cutting off. The history must show that the node
- * left unexpectedly, and its own report that Corosync kept running. The history cannot show
- * that in time, because the node sends its records only on a calm network.
- */
-export function* findNodesDroppingOut(
-  state: FinderInputs<
-    'configuration' | 'members' | 'peerReports' | 'events' | 'time',
-    'links' | 'localId'
-  >,
-  check: CheckDefinition<'node' | 'node_id'>,
-): Iterable<Problem> {
-  const members = findMemberNodes(state);
-  const dropOuts = members.flatMap(({ id }) => {
-    const isolations = state.peerReports[id]?.linkQuality?.networkIsolations ?? 0;
-    return isolations < MIN_DROP_OUTS
-      ? []
-      : listRecurringDropOuts(id, state.events, state.time);
-  });
-  for (const node of members) {
-    if (dropOuts.some((each) => hasLostContact(node.id, each)))
-      yield createProblem(check, getNodeMetricLabels(node), {
-        cause:
-          'the nodes lost contact with each other at least twice within an hour while Corosync kept running. The fault can be on either side or between them',
-        command: `${SHOW_LINK_STATISTICS}   # on each node, look for heavy traffic, drops and carrier changes`,
-      });
-    else if (dropOuts.some((each) => each.node.id === node.id))
-      yield createProblem(check, getNodeMetricLabels(node), {
-        cause:
-          'its links went down at least twice within an hour while its Corosync kept running, as on a saturated or faulty network',
-        command: `${wrapCommandInSshIfRemote(node, state.localId, SHOW_LINK_STATISTICS)}   # look for heavy traffic, drops and carrier changes`,
-      });
-  }
-}
-
-const hasLostContact = (nodeId: number, absence: Absence): boolean =>
-  listNodesThatLostContact(absence).some(({ id }) => id === nodeId);
-
-/** Lists a node's recent failures other than crashes, unless they have stopped recurring. */
-function listRecurringDropOuts(
-  nodeId: number,
-  events: readonly ClusterEvent[],
-  now: number,
-): readonly Absence[] {
-  const getAgeSeconds = ({ time, until = time }: Absence): number =>
-    (now - until) / 1000;
-  const absences = events
-    .filter(isNodeFailure)
-    .map(getAbsence)
-    .filter((each) => each.node.id === nodeId || hasLostContact(nodeId, each))
-    .filter(
-      (each) =>
-        each.kind !== 'crashed' && getAgeSeconds(each) < NETWORK_FAULT_LOOKBACK_SECONDS,
-    );
-  return isFaultStillRecurring(absences.map(getAgeSeconds), MIN_DROP_OUTS)
-    ? absences
-    : [];
-}

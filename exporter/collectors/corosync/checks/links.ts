@@ -1,5 +1,6 @@
 import { findLowestNodeWithExporter } from '../../../corosync/membership.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import {
   getNodeMetricLabels,
   type Node,
@@ -8,10 +9,16 @@ import {
 import { compareConfigHashes } from '../../../model/peers.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import { listNodePairLinks, type NodePairLinkStatus } from '../links/links.ts';
 import { locateLinkFault } from '../links/quality/fault-location.ts';
 import { formatDiffBetweenGroups } from './commands.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
+
+/** The checks of links and rings that are down. */
+export const linkChecks = new CheckList<CorosyncCheckInputs>();
 
 type Inputs = FinderInputs<
   'configuration' | 'members' | 'peerReports',
@@ -37,6 +44,39 @@ interface Observation {
   readonly observer: Node;
   readonly target: Node;
 }
+
+/** Fails when a knet link is down between members that still reach each other over another link. */
+export const CorosyncLinkDown = linkChecks.defineVariants(
+  {
+    id: 'CorosyncLinkDown',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['link', 'node', 'node_id'],
+    impact: 'The cluster works, but has less network redundancy.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    perInstance: true,
+    rebootRefusal: {
+      kind: 'none',
+      because: 'The node can rejoin over the link that works.',
+    },
+    needs: ['configuration', 'members', 'peerReports'],
+    needsToResolve: ['links'],
+    uses: ['localId', 'localLinkFaults'],
+    find: findDownLinks,
+  },
+  {
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} between {peer} and {node} is down',
+    },
+    node: {
+      summary: 'Link {link} of {node} is down',
+    },
+    network: {
+      summary: 'Link {link} is down between several nodes',
+    },
+  },
+);
 
 /**
  * Finds links that are down between members. Each link number has at most one problem,
@@ -182,3 +222,34 @@ const listObservations = (
     ])
     .filter((observation) => listReportedLinks(state, observation).includes(link))
     .sort((a, b) => a.observer.id - b.observer.id || a.target.id - b.target.id);
+
+/** Fails when Corosync 2 has marked a redundant ring as faulty. */
+export const CorosyncRingFaulty = linkChecks.define({
+  id: 'CorosyncRingFaulty',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
+  labels: ['ring'],
+  summary: 'Ring {ring} is faulty',
+  impact: 'The cluster works, but has lost network redundancy.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'The node can rejoin over the ring that works.',
+  },
+  needs: ['faultyRings'],
+  *find({ faultyRings }, check) {
+    for (const [ring, isFaulty] of faultyRings.entries()) {
+      if (!isFaulty) continue;
+      yield createProblem(
+        check,
+        { ring },
+        {
+          cause: 'Corosync has lost messages on this ring, and no longer uses it',
+          command: 'corosync-cfgtool -s',
+        },
+      );
+    }
+  },
+});

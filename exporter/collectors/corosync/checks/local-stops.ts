@@ -1,6 +1,5 @@
 // Tells a crash loop of the local Corosync from planned restarts, on hosts and in containers.
 
-import type { CorosyncState } from '../../../corosync/state.ts';
 import { explainAbsence } from '../../../model/absence.ts';
 import {
   findOpenAbsence,
@@ -16,6 +15,7 @@ import {
   type NodeDepartureEvent,
 } from '../../../model/event.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
+import type { CorosyncState } from '../../state.ts';
 
 type History = Pick<CorosyncState, 'events' | 'localId' | 'offlineNode'>;
 type Inputs = History & Pick<CorosyncState, 'time' | 'isExitHidden' | 'outage'>;

@@ -3,21 +3,20 @@ import {
   listConfiguredNodes,
 } from '../../../corosync/config.ts';
 import { findNodesOutsidePartition } from '../../../corosync/membership.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
-import { listNodesThatLostContact } from '../../../model/absence.ts';
 import {
-  describeAbsence,
-  describeMoment,
   findOpenAbsence,
-  findRejoinTime,
-  hasLeftUnexpectedly,
   isFailedStart,
   isStopLoop,
   MAX_PLANNED_STOPS,
-  suggestCommandForAbsence,
   wasShutDownCleanly,
 } from '../../../model/absence-lookup.ts';
+import {
+  describeAbsence,
+  describeMoment,
+  suggestCommandForAbsence,
+} from '../../../model/absence-text.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { isNodeReachable } from '../../../model/link.ts';
 import {
   getNodeMetricLabels,
@@ -32,24 +31,42 @@ import {
 import { sh } from '../../../util/shell.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
-import { listLastFailures } from './last-failures.ts';
+import {
+  COROSYNC_UNAVAILABLE_INHIBITORS,
+  NO_STABLE_QUORUM_INHIBITORS,
+} from '../../inhibitors.ts';
+import type { CorosyncState } from '../../state.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
 import { leadWithIsolatingFault } from './own-network.ts';
 
-/**
- * The alert delay for a node failure while another exporter has yet to send its history, which
- * may show a clean shutdown. It is long enough for the network to count as calm after a join,
- * and for two exporters to read their state, which takes each up to 16 s.
- */
-const PEER_HISTORY_WAIT_SECONDS = 90;
-/** A ring is recorded this long before its CPG events are handled, at most. */
-const JOIN_TOLERANCE_SECONDS = 5;
-/**
- * How long a failure is reported after the node's return. A poller with an interval of five
- * minutes sees the alert even if it has waited for the peers first.
- */
-const AFTER_RETURN_SECONDS = 7 * MINUTE_SECONDS;
+/** The checks of nodes that are unresponsive or offline. */
+export const nodeChecks = new CheckList<CorosyncCheckInputs>();
+
 /** The alert delay for a node that keeps stopping. A restart of Corosync alone is shorter. */
 const STOP_LOOP_DELAY_SECONDS = 10;
+
+/** Fails when all links to a member are down, but Corosync has not yet removed it. */
+export const CorosyncNodeUnresponsive = nodeChecks.define({
+  id: 'CorosyncNodeUnresponsive',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  // It fails for a few seconds before every unexpected departure, and on both sides.
+  ignoresFlapping: true,
+  labels: ['node', 'node_id'],
+  summary: '{node} is not responding on any link',
+  impact:
+    'Cluster messages can be blocked, and its services are recovered only after Corosync removes it.',
+  inhibitedBy: [
+    ...COROSYNC_UNAVAILABLE_INHIBITORS,
+    'CorosyncNodeNotConfigured',
+    'CorosyncNodeWithoutQuorum',
+  ],
+  isLikelyCause: true,
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
+  needs: ['configuration', 'members', 'links'],
+  uses: ['localLinkFaults'],
+  find: findUnresponsiveMembers,
+});
 
 /**
  * Finds members that no local link reaches. Corosync removes them only after its timeouts,
@@ -94,12 +111,39 @@ type MissingNodeInputs = FinderInputs<
   'localId' | 'links' | 'localLinkFaults'
 >;
 
+/** Fails when a node in corosync.conf is not a member of the quorate partition. */
+export const CorosyncNodeMissing = nodeChecks.define({
+  id: 'CorosyncNodeMissing',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  takesOverFrom: 'CorosyncNodeWithoutQuorum',
+  isPlannedWork: true,
+  labels: ['node', 'node_id'],
+  summary: '{node} is offline',
+  impact: 'No service can fail over to it.',
+  // The node that restores quorum can look unresponsive, because knet reports its links late.
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS.filter(
+    (id) => id !== 'CorosyncNodeUnresponsive',
+  ),
+  isLikelyCause: true,
+  rebootRefusal: {
+    nodes: 'others',
+    kind: 'harmful',
+    permanent: false,
+    wayOut:
+      'Wait until {node} is back. If it is gone for good, see CorosyncNodeMissing in the alert reference.',
+  },
+  needs: ['configuration', 'members', 'events', 'time'],
+  uses: ['localId', 'links', 'localLinkFaults'],
+  find: findMissingNodes,
+});
+
 /** Finds the configured nodes that are not members. */
-export const findMissingNodes = (
+export function findMissingNodes(
   state: MissingNodeInputs,
   check: CheckDefinition<'node' | 'node_id'>,
-): readonly Problem[] =>
-  findNodesOutsidePartition(state).map((node) => {
+): readonly Problem[] {
+  return findNodesOutsidePartition(state).map((node) => {
     const details = explainMissingNode(node, state);
     return createProblem(
       check,
@@ -107,12 +151,13 @@ export const findMissingNodes = (
       leadWithLinkState(state, node, details),
     );
   });
+}
 
 /**
  * Puts what the links show now before the explanation of how a missing node left. knet connects a
  * link only if Corosync runs at its other end.
  */
-function leadWithLinkState(
+export function leadWithLinkState(
   state: Pick<
     CorosyncState,
     'configuration' | 'events' | 'time' | 'localId' | 'links' | 'localLinkFaults'
@@ -160,69 +205,4 @@ function explainMissingNode(
     cause: describeAbsence(absence, time),
     command: suggestCommandForAbsence(absence, localId),
   };
-}
-
-type FailureInputs = FinderInputs<
-  'membershipStats' | 'events' | 'peerReports' | 'time',
-  | 'configuration'
-  | 'members'
-  | 'localId'
-  | 'peerHistoryWaitSeconds'
-  | 'links'
-  | 'localLinkFaults'
->;
-
-/**
- * Finds nodes that have left unexpectedly or were fenced, and are still away, or have just returned. A mutual loss
- * of contact is reported for both sides, as it was while it lasted.
- */
-export function findRecentNodeFailures(
-  state: FailureInputs,
-  check: CheckDefinition<'node' | 'node_id'>,
-): Iterable<Problem> {
-  const { members = [], peerReports, peerHistoryWaitSeconds } = state;
-  // A peer may have seen a clean shutdown before this exporter started, or before a partition
-  // merged. A failure that was detected before the wait began has been reported already.
-  const isAlone = members.length > 1 && Object.keys(peerReports).length < 2;
-  const awaitsPeers = (ageSeconds: number): boolean =>
-    isAlone ||
-    (peerHistoryWaitSeconds !== undefined &&
-      ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
-  const problemsByNodeId = new Map<number, Problem>();
-  for (const failure of listLastFailures(state)) {
-    const { node, absence, detectedSecondsAgo, mayBeClusterStart } = failure;
-    const isMember = members.includes(node.id);
-    const isAway =
-      !isMember &&
-      (hasLeftUnexpectedly(node.id, state.events) ||
-        findOpenAbsence(node.id, state.events)?.time === absence.time) &&
-      listConfiguredNodes(state).some(({ id }) => id === node.id);
-    const rejoinedAt = findRejoinTime(absence, state.events) ?? -Infinity;
-    // A crash that no node saw is detected only after the return.
-    const ageSeconds = Math.min(detectedSecondsAgo, (state.time - rejoinedAt) / 1000);
-    if (!isAway && ageSeconds >= AFTER_RETURN_SECONDS) continue;
-    const bothSides = listNodesThatLostContact(absence);
-    const recovery = `${bothSides.length > 0 ? 'contact' : node.name} is back. Earlier, `;
-    const details = {
-      cause: `${isMember ? recovery : ''}${describeAbsence(absence, state.time)}`,
-      command: suggestCommandForAbsence(absence, state.localId, isMember),
-    };
-    const options = {
-      ...(isAway ? leadWithLinkState(state, node, details) : details),
-      forSeconds:
-        mayBeClusterStart || awaitsPeers(detectedSecondsAgo)
-          ? PEER_HISTORY_WAIT_SECONDS
-          : undefined,
-    };
-    // A failure of a node itself says more than its loss of contact.
-    for (const each of [
-      ...bothSides.filter(({ id }) => !problemsByNodeId.has(id)),
-      node,
-    ])
-      problemsByNodeId.set(
-        each.id,
-        createProblem(check, getNodeMetricLabels(each), options),
-      );
-  }
-  return problemsByNodeId.values();
 }

@@ -1,6 +1,6 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { LocalLinkFault } from '../../../model/link.ts';
 import type { Problem } from '../../../model/problem.ts';
+import type { CorosyncState } from '../../state.ts';
 
 type Inputs = Pick<CorosyncState, 'links' | 'localLinkFaults'>;
 type Explanation = Pick<Problem, 'cause' | 'command'>;

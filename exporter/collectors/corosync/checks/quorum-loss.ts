@@ -7,16 +7,22 @@ import {
 import { hasVotequorumFlag, lacksQdeviceVote } from '../../../corosync/votequorum.ts';
 import { wasShutDownCleanly } from '../../../model/absence-lookup.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { isNodeReachable } from '../../../model/link.ts';
 import type { Node } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList, formatListWithIsOrAre, pluralize } from '../../../util/text.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
+import { COROSYNC_UNAVAILABLE_INHIBITORS } from '../../inhibitors.ts';
 import { formatConfigDiffCommand, SEE_START_RUNBOOK } from './commands.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
 import { findEndOfLastStop } from './local-stops.ts';
 import { findIsolatingFault } from './own-network.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
+
+/** The check of the local quorum. The alert about the whole cluster is a PromQL rule. */
+export const quorumLossChecks = new CheckList<CorosyncCheckInputs>();
 
 type Inputs = FinderInputs<
   'quorum' | 'events' | 'manager' | 'localNodeName' | 'time',
@@ -76,6 +82,34 @@ const CONNECTION_KEYS: ReadonlySet<string> = new Set([
   'crypto_hash',
   ...Array.from({ length: 8 }, (_, number) => `ring${number}_addr`),
 ]);
+
+/** Fails when the local node's partition has no quorum. */
+export const CorosyncNodeWithoutQuorum = quorumLossChecks.define({
+  id: 'CorosyncNodeWithoutQuorum',
+  severity: 'critical',
+  forSeconds: 20,
+  labels: ['node'],
+  summary: '{node} has no quorum',
+  impact: '{node} cannot start or recover services that need quorum.',
+  inhibitedBy: [...COROSYNC_UNAVAILABLE_INHIBITORS, 'CorosyncNodeNotConfigured'],
+  perInstance: true,
+  isLikelyCause: true,
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
+  needs: ['quorum', 'events', 'manager', 'localNodeName', 'time'],
+  uses: [
+    'configuration',
+    'localId',
+    'members',
+    'votes',
+    'links',
+    'pendingChanges',
+    'localLinkFaults',
+    'usuallyOff',
+    'hasHadQuorum',
+    'offlineNode',
+  ],
+  find: findQuorumLoss,
+});
 
 /**
  * Checks that the local partition has quorum. The problem's message gives the votes, the

@@ -1,12 +1,17 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import type { ClusterEvent } from '../../../model/event.ts';
 import { wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { TOTEM_ERROR_LOOKBACK_MS } from '../../../model/totem.ts';
 import { formatList } from '../../../util/text.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
-import type { LinkCheckInputs } from './inputs.ts';
+import { COROSYNC_UNAVAILABLE_INHIBITORS } from '../../inhibitors.ts';
+import type { CorosyncState } from '../../state.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
+
+/** The check of Corosync's scheduling. This file also finds the packet loss that no link shows. */
+export const totemChecks = new CheckList<CorosyncCheckInputs>();
 
 /**
  * The most retransmits in three minutes that are not reported as packet loss. A healthy
@@ -40,6 +45,26 @@ const listRecentEvents = ({
 }: Pick<CorosyncState, 'events' | 'time'>): readonly ClusterEvent[] =>
   events.filter((event) => time - event.time < TOTEM_ERROR_LOOKBACK_MS);
 
+/** Fails when Corosync on a node was not scheduled for almost the token timeout in the last three minutes. */
+export const CorosyncStarved = totemChecks.define({
+  id: 'CorosyncStarved',
+  severity: 'warning',
+  forSeconds: 0,
+  labels: ['node'],
+  summary: 'Corosync on {node} was starved of CPU time',
+  impact: 'A longer pause takes the node out of the cluster.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'The pause is over, and CorosyncNodeMissing refuses if a longer one takes the node out of the cluster.',
+  },
+  needs: ['configuration', 'events', 'time'],
+  uses: ['localId'],
+  find: findSchedulingDelays,
+});
+
 /** Finds the nodes on which Corosync has recently gone without CPU time for too long. */
 export function* findSchedulingDelays(
   state: FinderInputs<'configuration' | 'events' | 'time', 'localId'>,
@@ -70,7 +95,7 @@ export function* findSchedulingDelays(
 }
 
 type PacketLossInputs = Pick<
-  LinkCheckInputs,
+  CorosyncCheckInputs,
   | 'linkFaults'
   | 'events'
   | 'time'

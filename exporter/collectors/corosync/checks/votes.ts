@@ -4,7 +4,6 @@ import {
   findMemberNodes,
   findNodesOutsidePartition,
 } from '../../../corosync/membership.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import {
   countConfiguredVotes,
   countMajority,
@@ -14,11 +13,13 @@ import {
   hasVotequorumFlag,
   isQnetdHostedOnNode,
   keepsQuorumWithoutNode,
+  lacksQdeviceVote,
   lowersExpectedVotesAutomatically,
   type VoteCountState,
 } from '../../../corosync/votequorum.ts';
 import { wasShutDownCleanly } from '../../../model/absence-lookup.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
 import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
 import {
@@ -29,11 +30,41 @@ import {
 } from '../../../model/problem.ts';
 import type { ResourceManagerState } from '../../../model/service.ts';
 import { sh } from '../../../util/shell.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
 import type { FinderInputs } from '../../check-inputs.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
+import type { CorosyncState } from '../../state.ts';
+import type { CorosyncCheckInputs } from './inputs.ts';
+
+/** The checks of the votes: too few to spare, or enough for two partitions. */
+export const voteChecks = new CheckList<CorosyncCheckInputs>();
 
 /** Returns a phrase such as "2 votes are needed". */
 const formatNeededVotes = (count: number): string =>
   `${count} ${count === 1 ? 'vote is' : 'votes are'} needed`;
+
+/** Fails when a quorum device is configured, but does not vote for the local node. */
+export const CorosyncQdeviceNotVoting = voteChecks.define({
+  id: 'CorosyncQdeviceNotVoting',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The quorum device does not vote for {node}',
+  impact: 'The cluster tolerates fewer node failures than it was designed for.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  perInstance: true,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'CorosyncOneVoteFromQuorumLoss refuses if the other nodes need the missing vote.',
+  },
+  needs: ['configuration', 'votes', 'localNodeName'],
+  *find(state, check) {
+    if (!lacksQdeviceVote(state)) return;
+    const details = explainMissingQdeviceVote(state.votes);
+    yield createProblem(check, { node: state.localNodeName }, details);
+  },
+});
 
 /** Returns the cause and the next step for a quorum device that does not vote. */
 export function explainMissingQdeviceVote(
@@ -52,6 +83,30 @@ export function explainMissingQdeviceVote(
     command: 'timeout 5 corosync-qdevice-tool -sv',
   };
 }
+
+/** Fails when half of the votes or fewer are enough for quorum, now, after a split or after a restart. */
+export const CorosyncExpectedVotesTooLow = voteChecks.define({
+  id: 'CorosyncExpectedVotesTooLow',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: [],
+  summary: 'The expected votes are too low',
+  impact:
+    'Two partitions could have quorum at the same time, and run the same services.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    nodes: {
+      chosenByProblem:
+        'a node that would have quorum alone when it starts, because of expected_votes in corosync.conf',
+    },
+    kind: 'harmful',
+    permanent: true,
+    wayOut:
+      'Correct expected_votes in corosync.conf on all nodes, and see the runbook "Reload Corosync".',
+  },
+  needs: ['configuration', 'votes'],
+  find: findLowExpectedVotes,
+});
 
 /** Checks that quorum needs a majority of all votes: now, after a split and after a restart. */
 export function* findLowExpectedVotes(
@@ -98,6 +153,32 @@ function explainLowQuorum(
     : undefined;
 }
 
+/** Fails when the other members would lose quorum without a node. */
+export const CorosyncOneVoteFromQuorumLoss = voteChecks.define({
+  id: 'CorosyncOneVoteFromQuorumLoss',
+  followsAbsenceOf: 'anyNode',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node', 'node_id'],
+  summary: 'Losing {node} would lose quorum',
+  impact:
+    'If {node} fails or reboots, the cluster loses quorum, and Pacemaker or HA can stop the services that they manage.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    nodes: {
+      chosenByProblem:
+        '{node}, unless the cluster has two nodes and nothing in it needs quorum',
+    },
+    kind: 'harmful',
+    permanent: false,
+    wayOut: 'Wait until the missing votes are back.',
+  },
+  needs: ['configuration', 'members', 'votes', 'manager'],
+  uses: ['quorum', 'totalVotesAtPeer', 'groups', 'qnetdLocation'],
+  find: findNodesNeededForQuorum,
+});
+
 /** Finds the members without which the others would lose quorum. */
 export function* findNodesNeededForQuorum(
   state: FinderInputs<
@@ -127,6 +208,26 @@ export function* findNodesNeededForQuorum(
     });
   }
 }
+
+/** Fails when it cannot be determined whether the other members would keep quorum without a node. */
+export const CorosyncQuorumMarginUnknown = voteChecks.define({
+  id: 'CorosyncQuorumMarginUnknown',
+  followsAbsenceOf: 'anyNode',
+  severity: 'info',
+  labels: ['node', 'node_id'],
+  summary: 'Quorum without {node} is uncertain',
+  impact: 'A reboot of {node} is refused.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    nodes: 'node',
+    kind: 'unknown',
+    permanent: true,
+    wayOut: 'Confirm that the other nodes keep quorum without {node}.',
+  },
+  needs: ['configuration', 'members'],
+  uses: ['votes', 'quorum', 'totalVotesAtPeer', 'qnetdLocation'],
+  find: findNodesWithUnknownMargin,
+});
 
 /** Finds the members without which the others might lose quorum. */
 export function* findNodesWithUnknownMargin(
@@ -178,6 +279,25 @@ function explainUnknownMargin(state: VoteCountState, nodeId: number): string {
     ? 'the quorum device uses master_wins, and does not report which node it prefers'
     : 'Corosync was reloaded before the exporter started, so cmap may not show the auto_tie_breaker_node that is in effect';
 }
+
+/** Fails when an unreachable node could still be running services, and will not be fenced. */
+export const CorosyncSplitBrainRisk = voteChecks.define({
+  id: 'CorosyncSplitBrainRisk',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
+  labels: ['node', 'node_id'],
+  summary: 'Possible split brain with {node}',
+  impact:
+    'If {node} is still running, both partitions can run the same services and corrupt shared data.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  isLikelyCause: true,
+  rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
+  needs: ['configuration', 'members', 'events', 'manager'],
+  needsToResolve: ['votes'],
+  uses: ['localId'],
+  find: findSplitBrainRisks,
+});
 
 /**
  * Finds unreachable nodes that could run the same services as this partition, because

@@ -1,10 +1,10 @@
 import type { ConfiguredNode } from '../../../corosync/config.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { CmapStatsReader } from '../../../corosync/stats.ts';
 import type { ClusterEvent } from '../../../model/event.ts';
 import type { KnetLinkStatus } from '../../../model/link.ts';
 import type { Node } from '../../../model/node.ts';
 import { memoizeLast } from '../../../util/memoize.ts';
+import type { CorosyncState } from '../../state.ts';
 import { buildKnetLinkKeys, type KnetLinkKeys } from './link-keys.ts';
 
 /** Reads the local node's links, and reports their changes. Only knet has links. */

@@ -1,12 +1,12 @@
 import type { CmapValue } from '../../../../src/index.ts';
 import type { CmapConnection } from '../../../corosync/client.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { CmapStatsReader } from '../../../corosync/stats.ts';
 import {
   type RecentTotemErrors,
   TOTEM_ERROR_LOOKBACK_MS,
   type TotemStats,
 } from '../../../model/totem.ts';
+import type { CorosyncState } from '../../state.ts';
 import { NETWORK_FAULT_LOOKBACK_SECONDS } from './quality/recurrence.ts';
 
 const TOTEM_KEYS: readonly (keyof TotemStats)[] = [

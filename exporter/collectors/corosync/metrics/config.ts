@@ -1,7 +1,7 @@
 import { type ConfiguredNode, getConfigIfUpToDate } from '../../../corosync/config.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The metrics about Corosync's running configuration. */
 export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [

@@ -4,8 +4,8 @@ import {
   type ConnectionStats,
   connectionNames,
 } from '../../../corosync/connection.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /**
  * The error codes that quorum_dispatch(3) and cpg_dispatch(3) document. Their counters are

@@ -1,6 +1,5 @@
 import { CpgReason } from '../../../../src/index.ts';
 import { findMemberNodes } from '../../../corosync/membership.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
 import {
@@ -8,6 +7,7 @@ import {
   PEER_MESSAGE_KINDS,
   type PeerTraffic,
 } from '../../../model/peers.ts';
+import type { CorosyncState } from '../../state.ts';
 
 const CODES_BY_REASON: Readonly<Record<string, number>> = {
   join: CpgReason.CPG_REASON_JOIN,

@@ -1,5 +1,5 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition } from '../../../model/metric.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The metrics about the health of the local Corosync process. */
 export const corosyncDaemonMetrics: readonly MetricDefinition<CorosyncState>[] = [

@@ -1,8 +1,8 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { KnetLinkStatus } from '../../../model/link.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
 import { getNodeMetricLabels, type Node } from '../../../model/node.ts';
 import { memoizeByObjectIdentity } from '../../../util/memoize.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The labels of a node's links, by link number. The registry skips identical labels. */
 const getLabelCache = memoizeByObjectIdentity((_: Node): Sample[0][] => []);

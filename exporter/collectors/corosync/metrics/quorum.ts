@@ -1,9 +1,9 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition } from '../../../model/metric.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The metrics about quorum and the members of the local partition. */
-export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
+export const quorumMetrics: readonly MetricDefinition<CorosyncState>[] = [
   {
     name: 'corosync_quorum_quorate',
     type: 'gauge',

@@ -1,6 +1,6 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition } from '../../../model/metric.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
+import type { CorosyncState } from '../../state.ts';
 
 /** The metrics about the cluster-wide reboot lock. */
 export const rebootLockMetrics: readonly MetricDefinition<CorosyncState>[] = [

@@ -1,5 +1,5 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
+import type { CorosyncState } from '../../state.ts';
 
 const LINK_IN_KEY = /\.node(\d+)\.link(\d+)\./;
 

@@ -1,8 +1,8 @@
 import { VotequorumFlag } from '../../../../src/index.ts';
 import { getConfigIfUpToDate } from '../../../corosync/config.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import { hasVotequorumFlag } from '../../../corosync/votequorum.ts';
 import type { MetricDefinition } from '../../../model/metric.ts';
+import type { CorosyncState } from '../../state.ts';
 
 const FLAGS_BY_OPTION: Readonly<Record<string, number>> = {
   two_node: VotequorumFlag.VOTEQUORUM_INFO_TWONODE,

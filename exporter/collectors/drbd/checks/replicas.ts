@@ -1,7 +1,9 @@
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
 import { formatCommandToRunOnNode, formatDrbdadmStatusCommand } from '../commands.ts';
 import { formatUtcTime, groupByVolume, isReplicaDisconnected } from '../replicas.ts';
@@ -11,6 +13,10 @@ import type {
   ResyncProgress,
   VolumeReplica,
 } from '../state.ts';
+import type { DrbdCheckInputs } from './inputs.ts';
+
+/** The checks of single replicas. The same diagnosis also finds a split brain. */
+export const replicaChecks = new CheckList<DrbdCheckInputs>();
 
 /** One DRBD volume with its resource and replicas, and the name of the local node. */
 interface ReplicatedVolume {
@@ -71,6 +77,43 @@ export const findSplitBrains = memoizeFinder(function* (
   }
 });
 
+/** Fails when a replica is not up to date, and no resync is making progress. */
+export const DrbdCopyOld = replicaChecks.defineVariants(
+  {
+    id: 'DrbdCopyOld',
+    followsAbsenceOf: 'node',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['resource', 'volume', 'node'],
+    impact:
+      'After a failover to {node}, the service could fail to start, or use old data.',
+    rebootRefusal: {
+      nodes: { chosenByProblem: 'the nodes that may have the only current replica' },
+      kind: 'harmful',
+      permanent: false,
+    },
+    needs: ['status', 'offlineNodes'],
+    find: ({ status, offlineNodes }, check) =>
+      findOldReplicas(status, offlineNodes, check),
+  },
+  {
+    outdated: {
+      summary: '{resource} on {node} is not up to date',
+    },
+    uncertain: {
+      summary: '{resource} on {node} may be outdated',
+    },
+    diskless: {
+      summary: '{resource} on {node} has no disk',
+      impact:
+        'The data has one replica less, and {node} depends on the network for all I/O.',
+    },
+    disconnected: {
+      summary: '{resource} on {node} is disconnected',
+    },
+  },
+);
+
 /** Reports the replicas that are not up to date, or may not be. */
 export const findOldReplicas = memoizeFinder(
   (drbd: DrbdState, offlineNodes: readonly string[], variants: OldReplicaVariants) =>
@@ -78,6 +121,24 @@ export const findOldReplicas = memoizeFinder(
       replica.mismatchKiB ? undefined : diagnoseReplica(replica, context, variants),
     ),
 );
+
+/** Fails when an online verification has found blocks that differ between up-to-date replicas. */
+export const DrbdReplicaMismatch = replicaChecks.define({
+  id: 'DrbdReplicaMismatch',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['resource', 'volume', 'node'],
+  summary: '{resource} on {node} has out-of-sync blocks',
+  impact: 'After a failover, the service could read different data.',
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the node with the only other current replica' },
+    kind: 'harmful',
+    permanent: true,
+  },
+  needs: ['status', 'offlineNodes'],
+  find: ({ status, offlineNodes }, check) =>
+    findMismatchedReplicas(status, offlineNodes, check),
+});
 
 /** Reports the replicas in which an online verification has found differing blocks. */
 export const findMismatchedReplicas = memoizeFinder(

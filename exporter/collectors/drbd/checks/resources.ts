@@ -1,6 +1,8 @@
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
 import { formatDrbdadmStatusCommand } from '../commands.ts';
 import { groupByVolume } from '../replicas.ts';
@@ -10,6 +12,43 @@ import type {
   DrbdState,
   VolumeReplica,
 } from '../state.ts';
+import type { DrbdCheckInputs } from './inputs.ts';
+import { findSplitBrains } from './replicas.ts';
+
+/** The checks of whether a resource can be used, and would survive a failure. */
+export const resourceChecks = new CheckList<DrbdCheckInputs>();
+
+/**
+ * Health check that fails when no replica of a DRBD volume is known to have all of its data,
+ * because none is up to date or a split brain is possible.
+ */
+export const DrbdNoCompleteCopy = resourceChecks.defineVariants(
+  {
+    id: 'DrbdNoCompleteCopy',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    isRecordedInHistory: true,
+    labels: ['resource', 'volume'],
+    impact: 'The volume cannot be used.',
+    rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
+    needs: ['status'],
+    find: ({ status }, check) => [
+      ...findVolumesWithoutData(status, check.noData),
+      ...findSplitBrains(status, check.splitBrain),
+    ],
+  },
+  {
+    splitBrain: {
+      summary: 'Possible DRBD split brain on {resource}',
+      impact:
+        'Both nodes may have written independently. If so, the changes of one of them will have to be discarded.',
+      rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: true },
+    },
+    noData: {
+      summary: 'No replica of {resource} is up to date',
+    },
+  },
+);
 
 /** Reports the volumes of which no replica can be up to date. */
 export const findVolumesWithoutData = memoizeFinder(
@@ -55,6 +94,20 @@ const describeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
     suspended: `I/O is suspended on ${node}, by a fencing policy or by drbdadm suspend-io`,
   })[blocker];
 
+/** Fails when DRBD suspends or fails I/O on the primary. */
+export const DrbdBlocked = resourceChecks.define({
+  id: 'DrbdBlocked',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
+  labels: ['resource'],
+  summary: 'DRBD blocks I/O on {resource}',
+  impact: 'The service that uses it hangs or gets I/O errors.',
+  rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
+  needs: ['status'],
+  find: ({ status }, check) => findBlockedPrimaries(status, check),
+});
+
 /** Reports the resources on which the local node is primary, but cannot do I/O. */
 export const findBlockedPrimaries = memoizeFinder(function* (
   { resources, localNode }: DrbdState,
@@ -71,6 +124,24 @@ export const findBlockedPrimaries = memoizeFinder(function* (
       },
     );
   }
+});
+
+/** Fails when the local secondary could not become primary. */
+export const DrbdCannotPromote = resourceChecks.define({
+  id: 'DrbdCannotPromote',
+  followsAbsenceOf: 'node',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['resource', 'node'],
+  summary: '{resource} cannot be promoted on {node}',
+  impact: 'The service that uses it cannot fail over to {node}.',
+  rebootRefusal: {
+    nodes: { chosenByProblem: 'the other nodes with a replica' },
+    kind: 'harmful',
+    permanent: false,
+  },
+  needs: ['status'],
+  find: ({ status }, check) => findBlockedSecondaries(status, check),
 });
 
 /** Reports the resources that have data, but on which the local secondary could not do I/O. */
@@ -93,6 +164,28 @@ export const findBlockedSecondaries = memoizeFinder(function* (
       },
     );
   }
+});
+
+/**
+ * Health check that fails when a DRBD resource would lose DRBD's own quorum if one more node
+ * failed.
+ */
+export const DrbdQuorumAtRisk = resourceChecks.define({
+  id: 'DrbdQuorumAtRisk',
+  followsAbsenceOf: 'anyNode',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: ['resource'],
+  summary: '{resource} has no DRBD quorum to spare',
+  impact: 'If another of its nodes fails, DRBD can block all writes.',
+  rebootRefusal: {
+    nodes: { chosenByProblem: "the nodes that DRBD's quorum needs" },
+    kind: 'harmful',
+    permanent: false,
+  },
+  needs: ['status'],
+  find: ({ status }, check) => findQuorumRisks(status, check),
 });
 
 /** Reports the working resources that would lose DRBD's quorum with one more node. */
@@ -123,6 +216,25 @@ export const findQuorumRisks = memoizeFinder(function* (
       },
     );
   }
+});
+
+/** Fails when a volume that is in use has only one replica. */
+export const DrbdSingleReplica = resourceChecks.define({
+  id: 'DrbdSingleReplica',
+  severity: 'info',
+  labels: ['resource', 'node'],
+  summary: '{resource} has only one replica',
+  impact:
+    'Its data is unavailable without {node}, so a reboot of that node is refused.',
+  rebootRefusal: {
+    nodes: 'node',
+    kind: 'harmful',
+    permanent: true,
+    wayOut:
+      'Add a replica of {resource}, or stop the service that uses it for the reboot.',
+  },
+  needs: ['status'],
+  find: ({ status }, check) => findSingleReplicas(status, check),
 });
 
 /** Reports the resources that are primary here, and have a volume with a single replica. */

@@ -3,7 +3,6 @@ import { dependsOnChangingRule, isCommandLineBan } from '../lookup.ts';
 import { UNKNOWN_VALUE } from '../parse/attribute-sets.ts';
 import { isNonZeroDuration, parsePacemakerDurationSeconds } from '../parse/values.ts';
 import type { PacemakerState } from '../state.ts';
-import { PacemakerResourceDown } from './services.ts';
 
 /** The next step ends an outage at once, so only a short wait is an alternative. */
 const MAX_OUTAGE_WAIT_SECONDS = 600;
@@ -19,7 +18,7 @@ export function allowForExpiry(
   const failureSeconds = findShortestFailureTimeout(state);
   if (failureSeconds === Infinity && !hasExpiringBan(state)) return problems;
   const mayPass = ({ check }: Problem): boolean =>
-    check.id === PacemakerResourceDown.stopped.id
+    check.id === 'PacemakerResourceDown'
       ? failureSeconds <= MAX_OUTAGE_WAIT_SECONDS
       : check.rebootRefusal.kind === 'harmful';
   return Array.from(problems, (problem) =>

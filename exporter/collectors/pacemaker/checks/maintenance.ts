@@ -1,17 +1,79 @@
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
+import { HOUR_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import { findNodeByName } from '../lookup.ts';
 import { createUnmanagedResourceObstacle, isUnmanaged } from '../resource-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from '../state.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+/** The check of standby, maintenance and unmanaged resources. */
+export const maintenanceChecks = new CheckList<PacemakerCheckInputs>();
 
 interface UnattendedVariants
   extends Record<'standby' | 'pending' | 'maintenance', CheckDefinition<'node'>> {
   readonly cluster: CheckDefinition<never>;
   readonly unmanaged: CheckDefinition<'resource'>;
 }
+
+/** Fails when a node, a resource or the cluster is in standby, in maintenance or unmanaged. */
+export const PacemakerUnattended = maintenanceChecks.defineVariants(
+  {
+    id: 'PacemakerUnattended',
+    severity: 'warning',
+    pendingSeverity: 'info',
+    forSeconds: 4 * HOUR_SECONDS,
+    labels: ['node'],
+    impact: 'Pacemaker does not recover the affected resources after a failure.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: { nodes: 'others', kind: 'harmful', permanent: false },
+    needs: ['status'],
+    find: ({ status }, check) => findMaintenanceProblems(status, check),
+  },
+  {
+    standby: {
+      isPlannedWork: true,
+      summary: '{node} is in standby',
+      impact: 'The node cannot take over resources.',
+    },
+    pending: {
+      isPlannedWork: true,
+      summary: '{node} has not joined Pacemaker',
+      impact: 'The node cannot take over resources.',
+    },
+    maintenance: {
+      isPlannedWork: true,
+      summary: '{node} is in maintenance',
+      impact:
+        'While {node} is up, Pacemaker does not monitor or recover its resources.',
+    },
+    cluster: {
+      isPlannedWork: true,
+      labels: [],
+      summary: 'The cluster is in maintenance mode',
+      impact: 'Pacemaker does not monitor or recover any resource.',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'The simulation of the reboot shows which unmanaged resources would stay down, run twice or block the shutdown.',
+      },
+    },
+    unmanaged: {
+      labels: ['resource'],
+      summary: '{resource} is unmanaged',
+      impact: 'Pacemaker does not recover {resource} after a failure.',
+      rebootRefusal: {
+        kind: 'none',
+        because:
+          'The simulation of the reboot shows which unmanaged resources would stay down, run twice or block the shutdown.',
+      },
+    },
+  },
+);
 
 /**
  * Reports what the operator has turned off, usually for a short time: nodes in standby or

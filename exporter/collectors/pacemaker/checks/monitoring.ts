@@ -1,8 +1,7 @@
-import { createCheckDefiners } from '../../../model/check-finder.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem } from '../../../model/problem.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
-  CorosyncExporterEmptySelection,
   CorosyncExporterHelperMissing,
   CorosyncExporterHelperOutdated,
 } from '../../common-checks.ts';
@@ -12,10 +11,11 @@ import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
 
-const { defineCheck } = createCheckDefiners<PacemakerCheckInputs>();
+/** The checks of whether Pacemaker runs, and its status can be read. */
+export const monitoringChecks = new CheckList<PacemakerCheckInputs>();
 
 /** Fails when services are configured, but Pacemaker runs on no node of the quorate partition. */
-export const PacemakerNotRunning = defineCheck({
+export const PacemakerNotRunning = monitoringChecks.define({
   id: 'PacemakerNotRunning',
   severity: 'critical',
   pendingSeverity: 'warning',
@@ -49,7 +49,7 @@ export const PacemakerNotRunning = defineCheck({
 });
 
 /** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
-export const PacemakerDown = defineCheck({
+export const PacemakerDown = monitoringChecks.define({
   id: 'PacemakerDown',
   followsAbsenceOf: 'node',
   severity: 'warning',
@@ -78,7 +78,7 @@ export const PacemakerDown = defineCheck({
 });
 
 /** Fails when Pacemaker runs, but its helper publishes nothing. */
-export const PacemakerHelperMissing = defineCheck({
+export const PacemakerHelperMissing = monitoringChecks.define({
   ...CorosyncExporterHelperMissing,
   needs: ['hasHelper', 'localNodeName'],
   uses: ['groups', 'configuration', 'localId'],
@@ -87,7 +87,7 @@ export const PacemakerHelperMissing = defineCheck({
 });
 
 /** Fails when the exporter does not understand the output of pacemaker-status. */
-export const PacemakerHelperOutdated = defineCheck({
+export const PacemakerHelperOutdated = monitoringChecks.define({
   ...CorosyncExporterHelperOutdated,
   needs: ['isHelperCompatible', 'localNodeName'],
   find: (inputs, check) =>
@@ -96,21 +96,4 @@ export const PacemakerHelperOutdated = defineCheck({
       inputs,
       check,
     ),
-});
-
-/** Fails when `pacemaker.attributes` selects no node attribute and no cluster option. */
-export const PacemakerAttributeSelectionEmpty = defineCheck({
-  ...CorosyncExporterEmptySelection,
-  needs: ['attributeSelection', 'status'],
-  *find({ status }, check) {
-    if (status.attributes.length > 0 || status.clusterAttributes?.length) return;
-    yield createProblem(
-      check,
-      { setting: 'pacemaker.attributes' },
-      {
-        cause: 'the regular expression matches no name',
-        command: 'crm_mon --one-shot --show-node-attributes',
-      },
-    );
-  },
 });

@@ -1,20 +1,36 @@
-import { createCheckDefiners } from '../../../model/check-finder.ts';
-import { MINUTE_SECONDS } from '../../../util/time.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
+import type { ClusterEvent } from '../../../model/event.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import { formatList } from '../../../util/text.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
+import { memoizeFinder } from '../../component-checks.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
+import { findLastFailure, findResourceById } from '../lookup.ts';
+import { SCORE_INFINITY } from '../parse/values.ts';
 import {
-  findMultipleActiveProblems,
-  findPastDuplicates,
-  findRepeatedFailures,
-  findResourcesWithoutMonitor,
-} from '../problems/resources.ts';
-import { findCrmVerifyErrors } from '../problems/settings.ts';
+  createFailureObstacle,
+  isFenceDevice,
+  isUnmanaged,
+} from '../resource-status.ts';
+import type { ServiceAssessment } from '../services/assessment.ts';
+import { getServiceName } from '../services/service-groups.ts';
+import type { PacemakerState } from '../state.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
 
-const { defineCheck, defineCheckVariants } =
-  createCheckDefiners<PacemakerCheckInputs>();
+/** The checks of resources that keep failing, run twice or are configured wrongly. */
+export const resourceChecks = new CheckList<PacemakerCheckInputs>();
+
+/** Long enough for the operator to find an incident of the night on the next day. */
+const PAST_DUPLICATE_MS = 24 * HOUR_SECONDS * 1000;
+
+/** How many errors of crm_verify a cause quotes. */
+const MAX_QUOTED_ERRORS = 3;
 
 /** Fails when a resource has failed at least twice on a node, most recently within the last hour. */
-export const PacemakerResourceFailing = defineCheck({
+export const PacemakerResourceFailing = resourceChecks.define({
   id: 'PacemakerResourceFailing',
   severity: 'warning',
   forSeconds: 0,
@@ -30,8 +46,42 @@ export const PacemakerResourceFailing = defineCheck({
   find: ({ status, time }, check) => findRepeatedFailures(status, time, check),
 });
 
+/**
+ * Reports the resources that have failed repeatedly on a node, most recently within the
+ * hour before `nowMs`. They may be running again.
+ */
+export function* findRepeatedFailures(
+  state: PacemakerState,
+  nowMs: number,
+  check: CheckDefinition<'resource' | 'node'>,
+): Iterable<Problem> {
+  for (const {
+    resource: id,
+    node,
+    count,
+    wasStoppedBeforeDemotion,
+  } of state.failures) {
+    // One crash of a primary fails its monitor, and then its demotion.
+    const separateFailures = wasStoppedBeforeDemotion ? count - 1 : count;
+    // A single failed start or stop sets the fail count to INFINITY.
+    if (separateFailures < 2 || count >= SCORE_INFINITY) continue;
+    const failure = findLastFailure(state, id, [node]);
+    if (!failure || nowMs - failure.time > 1000 * HOUR_SECONDS) continue;
+    const resource = findResourceById(state, id);
+    // Pacemaker also counts each stop and each change of role by the operator.
+    if (resource && isUnmanaged(resource)) continue;
+    const obstacle = createFailureObstacle(state, id, node);
+    const { text, command } = explainObstacleWithNextStep(obstacle);
+    yield createProblem(
+      check,
+      { resource: id, node },
+      { cause: `most recently, ${text}`, command },
+    );
+  }
+}
+
 /** Fails when crm_verify, Pacemaker's own check of the configuration, reports errors. */
-export const PacemakerConfigInvalid = defineCheck({
+export const PacemakerConfigInvalid = resourceChecks.define({
   id: 'PacemakerConfigInvalid',
   severity: 'warning',
   forSeconds: 15 * MINUTE_SECONDS,
@@ -50,8 +100,28 @@ export const PacemakerConfigInvalid = defineCheck({
   find: ({ crmVerifyErrors }, check) => findCrmVerifyErrors(crmVerifyErrors, check),
 });
 
+/** Reports the errors that crm_verify has found in the CIB. */
+export function* findCrmVerifyErrors(
+  crmVerifyErrors: readonly string[],
+  check: CheckDefinition<never>,
+): Iterable<Problem> {
+  if (crmVerifyErrors.length === 0) return;
+  const quoted = crmVerifyErrors
+    .slice(0, MAX_QUOTED_ERRORS)
+    .map((error) => `"${error}"`);
+  const more = crmVerifyErrors.length > quoted.length ? ', and more' : '';
+  yield createProblem(
+    check,
+    {},
+    {
+      cause: `crm_verify reports ${quoted.join(', ')}${more}`,
+      command: 'crm_verify --live-check --verbose',
+    },
+  );
+}
+
 /** Fails when a resource is active or promoted on more nodes than allowed. */
-export const PacemakerResourceDuplicate = defineCheckVariants(
+export const PacemakerResourceDuplicate = resourceChecks.defineVariants(
   {
     id: 'PacemakerResourceDuplicate',
     severity: 'critical',
@@ -74,8 +144,37 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
   },
 );
 
+/**
+ * Reports the services that are active or promoted on too many nodes. That happens after a
+ * takeover without fencing, and with `multiple-active=block` Pacemaker does not correct it.
+ */
+export const findMultipleActiveProblems = memoizeFinder(function* (
+  { services }: ServiceAssessment,
+  check: Record<'active' | 'promoted', CheckDefinition<'resource'>>,
+): Iterable<Problem> {
+  for (const { name, resources, status } of services) {
+    if (status.kind !== 'duplicate') continue;
+    const affected = resources.filter(({ duplicates = [] }) => duplicates.length > 0);
+    const nodes = [
+      ...new Set(affected.flatMap((each) => each.duplicates ?? [])),
+    ].sort();
+    const variant = affected.some(({ promotable }) => promotable)
+      ? 'promoted'
+      : 'active';
+    yield createProblem(
+      check[variant],
+      { resource: name },
+      {
+        cause: `it is ${variant} on ${formatList(nodes)} at the same time`,
+        command:
+          'crm_mon --one-shot   # then see PacemakerResourceDuplicate in the alert reference',
+      },
+    );
+  }
+});
+
 /** Fails for a day after Pacemaker has found a resource active or promoted on too many nodes. */
-export const PacemakerResourceRanTwice = defineCheck({
+export const PacemakerResourceRanTwice = resourceChecks.define({
   id: 'PacemakerResourceRanTwice',
   severity: 'warning',
   forSeconds: 0,
@@ -99,73 +198,39 @@ export const PacemakerResourceRanTwice = defineCheck({
     findPastDuplicates(status, events, time, check),
 });
 
-/** Fails when a clone that depends on another clone is not interleaved. */
-export const PacemakerCloneNotInterleaved = defineCheck({
-  id: 'PacemakerCloneNotInterleaved',
-  severity: 'info',
-  labels: ['resource'],
-  summary: 'The clone of {resource} is not interleaved',
-  impact: 'It restarts on all nodes whenever one node rejoins.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  rebootRefusal: {
-    kind: 'none',
-    because: 'The clone starts again by itself, and the approval lists its restart.',
-  },
-  needs: ['riskProblems'],
-  needsToResolve: ['simulation'],
-  find: ({ riskProblems }) => riskProblems,
-});
-
-/** Fails when one instance of a clone has failed, is stopped, cannot be promoted or does not replicate, while the others work. */
-export const PacemakerCloneDegraded = defineCheckVariants(
-  {
-    id: 'PacemakerCloneDegraded',
-    followsAbsenceOf: 'node',
-    severity: 'warning',
-    forSeconds: 5 * MINUTE_SECONDS,
-    labels: ['resource', 'node'],
-    impact: 'The other instances continue, with less redundancy.',
-    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    rebootRefusal: {
-      kind: 'none',
-      because:
-        'PacemakerRebootUnsafe refuses the nodes whose reboot would stop a second instance.',
-    },
-    needs: ['riskProblems', 'serviceProblems'],
-    needsToResolve: ['simulation'],
-    find: ({ riskProblems, serviceProblems }) => [...serviceProblems, ...riskProblems],
-  },
-  {
-    stopped: {
-      summary: '{resource} is not running on {node}',
-    },
-    unpromoted: {
-      summary: '{resource} is not promoted on {node}',
-    },
-    failed: {
-      // During a planned start or stop, crm_mon can also show a failure that is over.
-      summary: '{resource} is marked as failed on {node}',
-      rebootRefusal: {
-        nodes: { chosenByProblem: 'the nodes that run {resource}' },
-        kind: 'harmful',
-        permanent: false,
+/**
+ * Reports the services that were recently active or promoted on too many nodes. Pacemaker
+ * corrects that within seconds and keeps no record, so only the event history shows it.
+ */
+export function* findPastDuplicates(
+  state: PacemakerState,
+  events: readonly ClusterEvent[],
+  nowMs: number,
+  check: CheckDefinition<'resource'>,
+): Iterable<Problem> {
+  const reported = new Set<string>();
+  for (const event of events) {
+    if (event.kind !== 'duplicate' || Math.abs(nowMs - event.time) >= PAST_DUPLICATE_MS)
+      continue;
+    const resource = findResourceById(state, event.resource);
+    const service = resource && getServiceName(resource);
+    if (service === undefined || reported.has(service)) continue;
+    reported.add(service);
+    const time = new Date(event.time).toISOString().slice(11, 16);
+    yield createProblem(
+      check,
+      { resource: service },
+      {
+        cause: `at ${time} UTC, Pacemaker found it on both ${event.node} and ${event.other}`,
+        command: 'corosync-exporter history   # shows what led to it',
+        owners: [event.node],
       },
-    },
-    notReplicating: {
-      summary: '{resource} is not replicating on {node}',
-      impact:
-        'This replica cannot take over, and synchronous commits can hang if another one stops.',
-      rebootRefusal: {
-        nodes: { chosenByProblem: 'the nodes with a working instance of {resource}' },
-        kind: 'harmful',
-        permanent: false,
-      },
-    },
-  },
-);
+    );
+  }
+}
 
 /** Fails when a resource has no recurring monitor operation. */
-export const PacemakerMonitorMissing = defineCheck({
+export const PacemakerMonitorMissing = resourceChecks.define({
   id: 'PacemakerMonitorMissing',
   severity: 'info',
   labels: ['resource'],
@@ -179,4 +244,26 @@ export const PacemakerMonitorMissing = defineCheck({
   // The first monitor runs a moment after the start.
   needs: ['status', 'simulation'],
   find: ({ status }, check) => findResourcesWithoutMonitor(status, check),
+});
+
+/**
+ * Reports the resources that have no recurring monitor operation. If such a resource crashes,
+ * Pacemaker does not notice, and crm_mon still shows it as started.
+ */
+export const findResourcesWithoutMonitor = memoizeFinder(function* (
+  state: PacemakerState,
+  check: CheckDefinition<'resource'>,
+): Iterable<Problem> {
+  for (const resource of state.resources) {
+    if (!resource.lacksMonitor || isFenceDevice(resource)) continue;
+    const roles = resource.promotable ? ' for each role' : '';
+    yield createProblem(
+      check,
+      { resource: resource.id },
+      {
+        cause: 'its operation history has no monitor with an interval',
+        command: `${sh`crm_resource --query-xml --resource ${resource.id}`}   # needs <op name="monitor" interval="10s"/>${roles}`,
+      },
+    );
+  }
 });

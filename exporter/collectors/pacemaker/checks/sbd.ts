@@ -1,22 +1,29 @@
-import { createCheckDefiners } from '../../../model/check-finder.ts';
+import { getFailureDetectionSeconds } from '../../../corosync/config.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
+import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from '../../inhibitors.ts';
-import {
-  canSbdFence,
-  findLostSbdDevices,
-  findNodesWithoutSbd,
-} from '../problems/sbd.ts';
-import { findSbdTimeoutConflict } from '../problems/settings.ts';
+import type { CorosyncState } from '../../state.ts';
+import type {
+  CorosyncStateWithPacemaker,
+  PacemakerState,
+  SbdDevice,
+} from '../state.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
 
-const { defineCheck, defineCheckVariants } =
-  createCheckDefiners<PacemakerCheckInputs>();
+/** The checks of sbd's daemon, devices and timeouts. */
+export const sbdChecks = new CheckList<PacemakerCheckInputs>();
+
+/** The CPG group that sbd joins on each node. */
+const SBD_GROUP = 'sbd:cluster';
 
 /** Fails when sbd has stopped on a node that still runs Pacemaker. */
-export const PacemakerSbdDown = defineCheck({
+export const PacemakerSbdDown = sbdChecks.define({
   id: 'PacemakerSbdDown',
   severity: 'critical',
   forSeconds: 2 * MINUTE_SECONDS,
@@ -41,7 +48,7 @@ export const PacemakerSbdDown = defineCheck({
  * Health check that fails when other nodes run the sbd daemon, but a node that runs Pacemaker
  * has never been seen running sbd.
  */
-export const PacemakerSbdMissing = defineCheck({
+export const PacemakerSbdMissing = sbdChecks.define({
   id: 'PacemakerSbdMissing',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
@@ -59,8 +66,40 @@ export const PacemakerSbdMissing = defineCheck({
   find: (inputs, check) => findNodesWithoutSbd(inputs, 'neverSeen', check),
 });
 
+/**
+ * Reports the nodes that run Pacemaker without sbd, although other nodes run sbd: either those
+ * on which sbd has stopped, or those on which it has never been seen.
+ */
+export function* findNodesWithoutSbd(
+  cluster: Pick<CorosyncState, 'groups' | 'members' | 'configuration' | 'localId'>,
+  kind: 'stopped' | 'neverSeen',
+  check: CheckDefinition<'node' | 'node_id' | 'group'>,
+): Iterable<Problem> {
+  const { groups = [], members = [], configuration, localId } = cluster;
+  const countProcesses = (group: string) =>
+    groups.find(({ name }) => name === group)?.members ?? {};
+  const controllers = countProcesses('crmd');
+  const sbdProcesses = countProcesses(SBD_GROUP);
+  if (!members.some((id) => sbdProcesses[id])) return;
+  for (const node of configuration?.nodes ?? []) {
+    const { id, name } = node;
+    if (!members.includes(id) || !controllers[id] || sbdProcesses[id]) continue;
+    // Some clusters use sbd on certain nodes only, so it is less serious if it never ran.
+    const hasStopped = sbdProcesses[id] === 0;
+    if (hasStopped !== (kind === 'stopped')) continue;
+    yield createProblem(
+      check,
+      { ...getNodeMetricLabels(node), group: SBD_GROUP },
+      {
+        cause: `${name} ${hasStopped ? 'has left' : 'is not in'} the CPG group ${SBD_GROUP}, but still runs Pacemaker`,
+        command: `${wrapCommandInSshIfRemote(node, localId, 'systemctl status sbd')}   # the alert reference has the fix`,
+      },
+    );
+  }
+}
+
 /** Fails when half of the local node's SBD devices or more are lost. */
-export const PacemakerSbdCannotFence = defineCheck({
+export const PacemakerSbdCannotFence = sbdChecks.define({
   id: 'PacemakerSbdCannotFence',
   severity: 'critical',
   forSeconds: 2 * MINUTE_SECONDS,
@@ -83,7 +122,7 @@ export const PacemakerSbdCannotFence = defineCheck({
 });
 
 /** Fails when an SBD device is lost on the local node, but more than half of them still work. */
-export const PacemakerSbdDeviceDown = defineCheck({
+export const PacemakerSbdDeviceDown = sbdChecks.define({
   id: 'PacemakerSbdDeviceDown',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
@@ -102,8 +141,33 @@ export const PacemakerSbdDeviceDown = defineCheck({
     canSbdFence(sbd) ? findLostSbdDevices(sbd, localNodeName, check) : [],
 });
 
+/** Whether a fencing message could reach more than half of the devices, as it must. */
+export const canSbdFence = (devices: readonly SbdDevice[]): boolean =>
+  2 * devices.filter(({ up }) => up).length > devices.length;
+
+/** Reports the SBD devices that are lost or hang on the local node. */
+export function findLostSbdDevices(
+  devices: readonly SbdDevice[],
+  node: string,
+  check: CheckDefinition<'device' | 'node'>,
+): Problem[] {
+  const lost = devices.filter(({ up }) => !up);
+  return lost.map(({ device }) =>
+    createProblem(
+      check,
+      { device, node },
+      {
+        cause: `the sbd watcher has exited or hangs for ${lost.length} of ${devices.length} devices`,
+        command: 'journalctl -u sbd -n 20',
+      },
+    ),
+  );
+}
+
+const SHOW_SBD_SETTINGS_COMMAND = 'grep -s ^SBD_ /etc/sysconfig/sbd /etc/default/sbd';
+
 /** Fails when a timeout in sbd's configuration file contradicts Pacemaker's or Corosync's. */
-export const PacemakerSbdTimeoutConflict = defineCheckVariants(
+export const PacemakerSbdTimeoutConflict = sbdChecks.defineVariants(
   {
     id: 'PacemakerSbdTimeoutConflict',
     severity: 'warning',
@@ -147,3 +211,42 @@ export const PacemakerSbdTimeoutConflict = defineCheckVariants(
     },
   },
 );
+
+/** Returns the most serious conflict between sbd's timeouts on the local node and other settings. */
+export function findSbdTimeoutConflict(
+  { fencingTimeouts }: PacemakerState,
+  cluster: Pick<CorosyncStateWithPacemaker, 'sbdTimeouts' | 'configuration'>,
+  node: string,
+  check: Record<'watchdog' | 'qdevice' | 'startDelay', CheckDefinition<'node'>>,
+): Problem[] {
+  const {
+    isDiskless,
+    watchdogSeconds = Number.NaN,
+    startDelaySeconds = Infinity,
+  } = cluster.sbdTimeouts ?? {};
+  const report = (variant: keyof typeof check, cause: string): Problem[] => [
+    createProblem(
+      check[variant],
+      { node },
+      { cause, command: SHOW_SBD_SETTINGS_COMMAND },
+    ),
+  ];
+  const assumedSeconds = fencingTimeouts?.watchdogSeconds ?? Infinity;
+  if (assumedSeconds <= watchdogSeconds)
+    return report(
+      'watchdog',
+      `SBD_WATCHDOG_TIMEOUT is ${watchdogSeconds} s, but stonith-watchdog-timeout, which must be longer, is ${assumedSeconds} s`,
+    );
+  const syncSeconds = cluster.configuration?.qdeviceSyncTimeoutSeconds ?? 0;
+  if (isDiskless && syncSeconds > watchdogSeconds)
+    return report(
+      'qdevice',
+      `SBD_WATCHDOG_TIMEOUT is ${watchdogSeconds} s, but the quorum device's sync_timeout, which must be shorter, is ${syncSeconds} s`,
+    );
+  const detectionSeconds = getFailureDetectionSeconds(cluster) ?? 0;
+  if (startDelaySeconds >= detectionSeconds) return [];
+  return report(
+    'startDelay',
+    `SBD_DELAY_START is ${startDelaySeconds} s, but the token and consensus timeouts add up to ${detectionSeconds} s`,
+  );
+}

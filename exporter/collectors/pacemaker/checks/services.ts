@@ -1,13 +1,25 @@
-import { createCheckDefiners } from '../../../model/check-finder.ts';
+import { CheckList } from '../../../model/check-finder.ts';
+import {
+  createProblem,
+  type Problem,
+  SHOW_VOTES_COMMAND,
+} from '../../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
+import { memoizeFinder } from '../../component-checks.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
+import type { ServiceAssessment } from '../services/assessment.ts';
+import { listFallbackNodes } from '../services/failed-failover.ts';
+import type { ServiceWithStatus } from '../services/services.ts';
+import type { PacemakerState } from '../state.ts';
+import { allowForExpiry } from './expiry.ts';
 import type { PacemakerCheckInputs } from './inputs.ts';
+import { createServiceDetailsReader, type ServiceDetails } from './service-details.ts';
 
-const { defineCheck, defineCheckVariants } =
-  createCheckDefiners<PacemakerCheckInputs>();
+/** The checks of services. The status of a service decides which one it fails. */
+export const serviceChecks = new CheckList<PacemakerCheckInputs>();
 
 /** Fails when a resource that should be running is stopped, blocked or failed. */
-export const PacemakerResourceDown = defineCheckVariants(
+export const PacemakerResourceDown = serviceChecks.defineVariants(
   {
     id: 'PacemakerResourceDown',
     severity: 'critical',
@@ -28,8 +40,8 @@ export const PacemakerResourceDown = defineCheckVariants(
     },
     // The simulation is not needed: a running resource passes, and a stopped one is reported
     // as moving meanwhile, which suppresses this check for that resource alone.
-    needs: ['serviceProblems'],
-    find: ({ serviceProblems }) => serviceProblems,
+    needs: ['assessment'],
+    find: ({ assessment }) => findServiceProblems(assessment),
   },
   {
     stopped: {
@@ -58,7 +70,7 @@ export const PacemakerResourceDown = defineCheckVariants(
  * Health check that fails while a resource is starting or moving. Its alert fires only if
  * that does not finish within the alert delay.
  */
-export const PacemakerResourceStarting = defineCheckVariants(
+export const PacemakerResourceStarting = serviceChecks.defineVariants(
   {
     id: 'PacemakerResourceStarting',
     severity: 'critical',
@@ -69,8 +81,8 @@ export const PacemakerResourceStarting = defineCheckVariants(
     impact: 'Clients may be unable to use {resource} until it has started.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     rebootRefusal: { nodes: 'all', kind: 'harmful', permanent: false },
-    needs: ['serviceProblems'],
-    find: ({ serviceProblems }) => serviceProblems,
+    needs: ['assessment'],
+    find: ({ assessment }) => findServiceProblems(assessment),
   },
   {
     starting: {
@@ -83,7 +95,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
 );
 
 /** Fails when a running resource would not start elsewhere if its node failed. */
-export const PacemakerFailoverNotReady = defineCheck({
+export const PacemakerFailoverNotReady = serviceChecks.define({
   id: 'PacemakerFailoverNotReady',
   followsAbsenceOf: 'anyNode',
   severity: 'warning',
@@ -105,13 +117,13 @@ export const PacemakerFailoverNotReady = defineCheck({
     kind: 'harmful',
     permanent: true,
   },
-  needs: ['serviceProblems'],
+  needs: ['assessment'],
   needsToResolve: ['simulation', 'localPrediction'],
-  find: ({ serviceProblems }) => serviceProblems,
+  find: ({ assessment }) => findServiceProblems(assessment),
 });
 
 /** Fails when the exporter cannot determine whether a resource could fail over. */
-export const PacemakerFailoverUnknown = defineCheck({
+export const PacemakerFailoverUnknown = serviceChecks.define({
   id: 'PacemakerFailoverUnknown',
   severity: 'unknown',
   pendingSeverity: 'info',
@@ -131,6 +143,118 @@ export const PacemakerFailoverUnknown = defineCheck({
     kind: 'unknown',
     permanent: false,
   },
-  needs: ['serviceProblems'],
-  find: ({ serviceProblems }) => serviceProblems,
+  needs: ['assessment'],
+  find: ({ assessment }) => findServiceProblems(assessment),
 });
+
+/** Reports the services that are down, starting or moving, or that could not fail over. */
+export const findServiceProblems: (
+  assessment: ServiceAssessment,
+) => readonly Problem[] = memoizeFinder((assessment) => {
+  const { state, services } = assessment;
+  const readDetails = createServiceDetailsReader(assessment);
+  return allowForExpiry(
+    state,
+    services.flatMap(
+      (service) => findServiceProblem(state, service, readDetails(service)) ?? [],
+    ),
+  );
+});
+
+function findServiceProblem(
+  state: PacemakerState,
+  service: ServiceWithStatus,
+  { owners, blocksRebootOf, forSeconds }: ServiceDetails,
+): Problem | undefined {
+  const { name: resource, status } = service;
+  const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
+  const details = { cause, command, blocksRebootOf, owners };
+  switch (kind) {
+    case 'stopped':
+    case 'blocked':
+    case 'failed':
+    case 'partial':
+    case 'unpromoted':
+      return createProblem(
+        PacemakerResourceDown[kind],
+        { resource },
+        {
+          ...details,
+          forSeconds,
+          ...blockFallbackNodes(state, service, blocksRebootOf),
+          ...(status.isRetrying && { blocksRebootOf: 'all' }),
+        },
+      );
+    case 'starting':
+    case 'moving':
+      return createProblem(
+        PacemakerResourceStarting[kind],
+        { resource },
+        { cause, command },
+      );
+    case 'notReady':
+      return createProblem(
+        PacemakerFailoverNotReady,
+        { resource, node: node ?? '' },
+        // A peer's prediction has no kind of cause, only its next step.
+        {
+          ...details,
+          forSeconds,
+          followsFromQuorumLoss: command === SHOW_VOTES_COMMAND,
+          rebootRefusal: status.mayPass ? { permanent: false } : undefined,
+        },
+      );
+    case 'failoverUnknown':
+      // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
+      // that has failed. Unknown votes are no fault, as in CorosyncQuorumMarginUnknown.
+      return createProblem(
+        PacemakerFailoverUnknown,
+        { resource },
+        {
+          ...details,
+          forSeconds:
+            status.lacksPeerReport || status.isQuorumUnknown ? Infinity : undefined,
+          rebootRefusal: status.rebootNextStep
+            ? { permanent: true, nextStep: status.rebootNextStep }
+            : undefined,
+        },
+      );
+    case 'unjudged':
+      // The operator can do nothing about it, and a blocker of its own refuses the reboots.
+      return createProblem(
+        PacemakerFailoverUnknown,
+        { resource },
+        { ...details, forSeconds: Infinity, blocksRebootOf: [] },
+      );
+    // PacemakerCloneDegraded and PacemakerResourceDuplicate report these three kinds.
+    case 'degraded':
+    case 'lacksReplica':
+    case 'duplicate':
+    case 'disabled':
+    case 'stoppedIntentionally':
+    case 'unpromotedIntentionally':
+    case 'pinned':
+    case 'ready':
+      return undefined;
+  }
+}
+
+/** Extends the refusal of reboots to the nodes that could run a service which is down. */
+function blockFallbackNodes(
+  state: PacemakerState,
+  service: ServiceWithStatus,
+  blockedNodes: readonly string[],
+): Pick<Problem, 'blocksRebootOf' | 'rebootRefusal'> | undefined {
+  const nodes = listFallbackNodes(service, state).filter(
+    ({ name }) => !blockedNodes.includes(name),
+  );
+  const [first] = nodes;
+  if (first === undefined) return undefined;
+  return {
+    blocksRebootOf: [...blockedNodes, ...nodes.map(({ name }) => name)],
+    rebootRefusal: {
+      permanent: first.isPermanent,
+      nextStep: first.command,
+    },
+  };
+}

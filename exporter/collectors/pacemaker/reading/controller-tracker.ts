@@ -1,4 +1,4 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
+import type { CorosyncState } from '../../state.ts';
 import type { PacemakerState } from '../state.ts';
 import { listLastingOverlaps } from './overlap-confirmer.ts';
 

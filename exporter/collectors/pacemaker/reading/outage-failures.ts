@@ -3,7 +3,6 @@ import {
   isAmongFailures,
   listFailures,
   listResourceEvents,
-  type ResourceFailureEvent,
 } from '../lookup.ts';
 import {
   isCloned,
@@ -16,6 +15,7 @@ import type {
   PacemakerResource,
   PacemakerState,
   PastFailure,
+  ResourceFailureEvent,
 } from '../state.ts';
 
 /** How long Pacemaker can need after a failure to begin the next step of its recovery. */

@@ -1,5 +1,4 @@
 import type { CpgGroup } from '../../../corosync/cpg-groups.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
 import { keepsQuorumWithoutNode } from '../../../corosync/votequorum.ts';
 import { createReading, UNKNOWN_COMPONENT } from '../../../model/component.ts';
 import type { ExceededInputLimit } from '../../../model/limit.ts';
@@ -9,6 +8,7 @@ import type {
   ComponentStatusReadResult,
 } from '../../collector.ts';
 import { classifyDaemonWithoutStatus } from '../../daemon.ts';
+import type { CorosyncState } from '../../state.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
 import { Cib } from '../parse/cib.ts';
 import { parsePacemakerStatus } from '../parse/crm-mon.ts';

@@ -1,6 +1,6 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import type { ResourceManagerState } from '../../../model/service.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../../util/memoize.ts';
+import type { CorosyncState } from '../../state.ts';
 import type { PacemakerState } from '../state.ts';
 import { findCrashLoops } from './clone-clients.ts';
 import type { FailoverPredictionsByNodeId } from './failover-status.ts';

@@ -14,7 +14,7 @@ import {
 import { isResourceServedByOtherNode } from './failover.ts';
 import { findFencingObstacle, isCertain } from './fencing.ts';
 import { listNodesServingClients, type ResourcesOfService } from './service-groups.ts';
-import type { PacemakerServiceStatus } from './service-status.ts';
+import type { PacemakerServiceStatus } from './status-kinds.ts';
 
 /**
  * The resources that could not fail over if one node failed, and the reasons, as predicted by

@@ -18,7 +18,7 @@ import {
 import type { PacemakerNode, PacemakerResource, PacemakerState } from '../state.ts';
 import { hidesReplication } from './databases.ts';
 import { getServiceName, type ResourcesOfService } from './service-groups.ts';
-import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
+import type { PacemakerServiceStatus, ServiceStatusKind } from './status-kinds.ts';
 
 /** The resources of one service, together with the status determined for them. */
 export interface ServiceWithStatus extends ResourcesOfService {

@@ -1,10 +1,54 @@
-import type { CorosyncState } from '../../../corosync/state.ts';
 import { hasLeftUnexpectedly } from '../../../model/absence-lookup.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList, pluralize } from '../../../util/text.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
+import type { CorosyncState } from '../../state.ts';
 import type { InterruptedGuestsByNodeId, ProxmoxState } from '../state.ts';
+import type { ProxmoxCheckInputs } from './inputs.ts';
+
+/** The check of guests outside HA on a node that has failed. */
+export const failedNodeGuestChecks = new CheckList<ProxmoxCheckInputs>();
+
+/** Fails when a node has left the cluster unexpectedly while it ran guests outside HA. */
+export const ProxmoxGuestsOutsideHaDown = failedNodeGuestChecks.defineVariants(
+  {
+    id: 'ProxmoxGuestsOutsideHaDown',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    isRecordedInHistory: true,
+    labels: ['node'],
+    impact: 'No other node starts them. They may still be running on {node}.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: {
+      kind: 'none',
+      because:
+        'No reboot affects a stopped guest, and CorosyncNodeMissing refuses while the node is offline.',
+    },
+    needs: ['status', 'events'],
+    uses: ['interruptedGuests'],
+    find: ({ status, events, interruptedGuests }, check) => [
+      ...findUnmanagedGuestsOnFailedNodes(status, { events }, check.offline),
+      ...findGuestsNotRestartedAfterNodeFailure(
+        status,
+        interruptedGuests,
+        check.notRestarted,
+      ),
+    ],
+  },
+  {
+    offline: {
+      summary: '{node} left the cluster with guests outside HA',
+    },
+    notRestarted: {
+      summary: 'Guests outside HA are stopped on {node}',
+      impact: 'HA does not start them.',
+    },
+  },
+);
 
 /**
  * Reports how many guests outside HA were running on each node that has failed. A node that

@@ -3,7 +3,6 @@ import {
   type RunningCorosyncConfig,
 } from '../../../corosync/config.ts';
 import type { CheckInput } from '../../../model/check-finder.ts';
-import type { Problem } from '../../../model/problem.ts';
 import type { CheckInputReaders, CheckInputs } from '../../check-inputs.ts';
 import {
   type ComponentCheckInputs,
@@ -11,13 +10,13 @@ import {
   deriveFromStatus,
 } from '../../component-checks.ts';
 import { isClusterFilesystemStale } from '../daemon.ts';
+import type { GuestFailoverPredictions } from '../failover.ts';
 import { predictGuestFailovers } from '../failover.ts';
 import {
   collectQuorumAndPeerReports,
   type QuorumAndPeerReportsByNode,
 } from '../failover-context.ts';
 import type { CorosyncStateWithProxmox, ProxmoxState } from '../state.ts';
-import { findGuestProblems } from './guests.ts';
 
 interface DerivedInputs extends ComponentCheckInputs<ProxmoxState> {
   /** Whether /etc/pve is mounted, but no longer receives updates. Corosync alone shows that. */
@@ -27,8 +26,7 @@ interface DerivedInputs extends ComponentCheckInputs<ProxmoxState> {
   readonly context: CheckInput<QuorumAndPeerReportsByNode>;
   /** For each online node, it is known whether the others would keep quorum without it. */
   readonly quorumMargins: CheckInput<true>;
-  /** The status of a guest decides which one of several checks it fails. */
-  readonly guestProblems: CheckInput<readonly Problem[]>;
+  readonly predictions: CheckInput<GuestFailoverPredictions>;
 }
 
 /** The inputs that a Proxmox VE check can declare. */
@@ -65,7 +63,5 @@ export const proxmoxCheckInputs: CheckInputReaders<
         ({ name, online }) => !online || keepsQuorumWithout.get(name) !== undefined,
       ) || undefined,
   ),
-  guestProblems: deriveFromContext((state, context) =>
-    findGuestProblems(predictGuestFailovers(state, context)),
-  ),
+  predictions: deriveFromContext(predictGuestFailovers),
 };

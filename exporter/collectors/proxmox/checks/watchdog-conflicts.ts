@@ -1,20 +1,48 @@
+// The settings of Corosync and the network with which one failure lasts longer than the
+// watchdog of Proxmox VE HA waits, so that healthy nodes reset themselves.
+
 import {
   getFailureDetectionSeconds,
   type RunningCorosyncConfig,
 } from '../../../corosync/config.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
+import { CheckList } from '../../../model/check-finder.ts';
 import type { LocalInterfacesOfLink } from '../../../model/link.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
+import { isHaArmed } from '../queries.ts';
+import type { ProxmoxCheckInputs } from './inputs.ts';
 
-// The settings of Corosync and the network with which one failure lasts longer than the
-// watchdog of Proxmox VE HA waits, so that healthy nodes reset themselves.
+/** The checks of settings with which the HA watchdog can reset a healthy node. */
+export const watchdogChecks = new CheckList<ProxmoxCheckInputs>();
 
 /**
  * The limit for the sum of the token and consensus timeouts with HA, from "Changing the Token
  * Coefficient" in the Proxmox VE Administration Guide.
  */
 const MAX_FAILURE_DETECTION_SECONDS = 45;
+
+/** Fails when Corosync needs so long to remove a failed node that the HA watchdog can expire. */
+export const ProxmoxTokenTimeoutTooLong = watchdogChecks.define({
+  id: 'ProxmoxTokenTimeoutTooLong',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: [],
+  summary: "Corosync's timeouts are too long for HA",
+  impact:
+    'If one node fails, the 60 s watchdog can reset the healthy nodes before Corosync has formed a new membership.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because:
+      'A node that shuts down cleanly tells the others, which then do not wait for the token timeout.',
+  },
+  needs: ['status', 'confirmedConfig'],
+  find: ({ status, confirmedConfig }, check) =>
+    isHaArmed(status) ? checkFailureDetectionTime(confirmedConfig, check) : [],
+});
 
 /** Reports that Corosync needs too long to remove a failed node. */
 export function* checkFailureDetectionTime(
@@ -33,6 +61,25 @@ export function* checkFailureDetectionTime(
     },
   );
 }
+
+/** Fails when HA is armed, and all Corosync links of the local node use one slow LACP bond. */
+export const ProxmoxSlowLacpBond = watchdogChecks.define({
+  id: 'ProxmoxSlowLacpBond',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: ['node', 'device'],
+  summary: 'Corosync on {node} depends on slow LACP',
+  impact:
+    'If a port of {device} fails without losing its carrier, LACP needs 90 s to notice. The HA watchdog resets nodes after 60 s.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'none',
+    because: 'The delay follows the failure of a port, and not a reboot.',
+  },
+  needs: ['status', 'linkInterfaces', 'localNodeName'],
+  find: ({ status, linkInterfaces, localNodeName }, check) =>
+    isHaArmed(status) ? checkLacpRate(linkInterfaces, localNodeName, check) : [],
+});
 
 /** Reports that all links of the local node use one slow LACP bond. */
 export function* checkLacpRate(

@@ -1,5 +1,5 @@
-import type { CorosyncState } from '../../../../corosync/state.ts';
 import { type ComponentReading, NOT_INSTALLED } from '../../../../model/component.ts';
+import type { CorosyncState } from '../../../state.ts';
 
 /** A Corosync snapshot that also says whether the cluster runs Proxmox VE. */
 export interface CorosyncStateWithPlatform extends CorosyncState {

@@ -1,8 +1,8 @@
-import type { CorosyncState } from '../../../../corosync/state.ts';
 import type {
   LinkQualityPeerReport,
   ReportedLinkQuality,
 } from '../../../../model/link-quality.ts';
+import type { CorosyncState } from '../../../state.ts';
 import { MTU_TOLERANCE_BYTES, PROXMOX_MAX_ROUND_TRIP_SECONDS } from './limits.ts';
 
 /** Builds the local node's report on its links. Undefined if the links are unknown. */

@@ -1,5 +1,5 @@
 import { listConfiguredNodes } from '../../../../corosync/config.ts';
-import type { CorosyncState } from '../../../../corosync/state.ts';
+import type { CorosyncState } from '../../../state.ts';
 
 /**
  * Returns advice for the operator if corosync.conf has only one link. It is not a health
