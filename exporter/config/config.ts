@@ -26,11 +26,7 @@ export interface ExporterConfig extends SettingValues {
 }
 
 /** The keys of exporter.yml. Those below `checks` have the names of checks and resources. */
-const KNOWN_KEYS: readonly string[] = [
-  ...Object.keys(settings),
-  'checks.*',
-  'problems',
-];
+const KNOWN_KEYS: readonly string[] = [...Object.keys(settings), 'checks.*'];
 
 /** The settings on the command line, by name. A flag that can be repeated has a list. */
 export type FlagValuesBySettingName = Readonly<
@@ -112,10 +108,6 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
     const alternative = fullName ? `, or write ${fullName}` : '';
     throw error(`indent the settings below it${alternative}`);
   }
-  if (key.split('.')[0] === 'problems')
-    throw error(
-      'unknown setting. Write checks:, and below it the IDs that corosync-exporter check prints',
-    );
   const parent = names.find((name) => key.startsWith(`${name}.`));
   if (parent) throw error(`${parent} takes one value. Put it in quotes`);
   const negated = names.find((name) => key === `no-${name}`);

@@ -172,10 +172,6 @@ test.each([
     /^bad.yml:2: web.config.file: there is no such file\. Write the path of a file$/,
   ],
   [
-    'problems:\n  db is starting: 20m',
-    /^bad.yml:2: problems: unknown setting. Write checks:/,
-  ],
-  [
     'checks:\n  PacemakerResourceStarting db: 20 minutes',
     'bad.yml:2: checks.PacemakerResourceStarting db: write a duration such as 20m, or never, not "20 minutes"',
   ],
