@@ -64,11 +64,6 @@ export interface AbsenceEvidence {
   readonly configuration?: 'configChanged' | 'reloadRefused' | undefined;
   /** The node that fenced it. */
   readonly fencedBy?: string | undefined;
-  /**
-   * The fencing had finished before Corosync missed the node. No explanation reads this, because
-   * the times prove nothing. It stays as a released JSON key.
-   */
-  readonly wasFencedAsMember?: boolean | undefined;
   /** While the node was already away, an attempt to fence it failed, or an operator confirmed it. */
   readonly wasFencedLater?: boolean | undefined;
   /** The resource whose stop had failed there before the fencing. */

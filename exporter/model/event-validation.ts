@@ -50,7 +50,6 @@ const EVIDENCE_FIELDS: FieldValidators<AbsenceEvidence> = {
   wasShutdownRequested: optional(isBoolean),
   wasUnseen: optional(isBoolean),
   wasClusterStopped: optional(isBoolean),
-  wasFencedAsMember: optional(isBoolean),
   wasFencedLater: optional(isBoolean),
   wasTerminateSet: optional(isBoolean),
   wasRequestedByLibrary: optional(isBoolean),

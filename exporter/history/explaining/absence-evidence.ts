@@ -10,7 +10,6 @@ import {
 } from '../../model/event.ts';
 import { MANUAL_CONFIRMATION } from '../../model/service.ts';
 import { groupBy } from '../../util/group-by.ts';
-import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../clocks/clock-offset.ts';
 
 /** A node of the cluster, for matching the events that identify nodes by name. */
 export interface KnownNode {
@@ -25,8 +24,6 @@ export interface KnownNode {
 
 /** The longest time that Corosync needs to miss a node, and a fence device to report success. */
 const FENCING_WINDOW_MS = 120_000;
-/** Pacemaker truncates its times to whole seconds, and a small clock offset is not corrected. */
-const FENCING_TIME_ERROR_MS = 1_000 + MIN_CORRECTED_CLOCK_OFFSET_MS;
 /** How long a shutdown can take, or a failed stop can wait for the fencing. */
 const SHUTDOWN_WINDOW_MS = 600_000;
 /** How long before a departure a change of links or of corosync.conf is worth mentioning. */
@@ -185,7 +182,6 @@ function collectEvidence(
     departure.kind === 'membership' && sinceLastAbsence.some(isShutdownRequest);
   return {
     fencedBy: fencing?.by,
-    wasFencedAsMember: fencing && fencing.time + FENCING_TIME_ERROR_MS < time,
     wasFencedLater: fencing && wasFencedLater(fencing, departure, events),
     failedStop:
       fencing && findUnrecoveredResource(sinceLastAbsence, fencing, isFailedStop),
