@@ -343,6 +343,15 @@ describe('anything unknown is a refusal', () => {
     expect(listBlockers(state, 'node2')).toEqual([]);
   });
 
+  test('a helper of another release is the only reason given, not the checks that it leaves unknown', () => {
+    const answer = decideReboot(buildCluster({ drbd: 'incompatible' }), 'node1');
+    expect(answer).toMatchObject({
+      code: 'CorosyncExporterHelperOutdated',
+      permanent: true,
+    });
+    expect(JSON.stringify(answer)).not.toContain('DrbdBlocked');
+  });
+
   test('but a node that only votes, and has no helper, does not block the others', () => {
     const groups = [{ name: 'crmd', members: { 2: 1, 3: 1 } }];
     expect(
