@@ -48,7 +48,7 @@ await load('main');
 process.send([]);
 
 function sendPeerMessages() {
-  const healthy = { quorate: true, down: {}, notReady: [], stays: [], dryRun: true };
+  const healthy = { quorate: true, down: {}, notReady: [] };
   for (const id of listPeers()) deliver(id, JSON.stringify(healthy));
 }
 

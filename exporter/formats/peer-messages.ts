@@ -147,10 +147,6 @@ export function splitSendTime(text: string): {
     : { content: text, sentAtMs: undefined };
 }
 
-/**
- * `stays`, `dryRun` and `paced` are constants that every report must have. Without them, a peer
- * may not wait for this exporter's reply before it grants the reboot lock.
- */
 const toWireReport = (
   report: NodeReportSharedWithPeers,
   predictionId: string | undefined,
@@ -158,7 +154,6 @@ const toWireReport = (
   quorate: report.quorate,
   down: report.downLinks,
   ...toWirePrediction(report),
-  stays: [],
   boot: report.boot,
   age: report.uptimeAtJoinSeconds,
   hash: report.configHash,
@@ -166,12 +161,9 @@ const toWireReport = (
   version: report.configVersion,
   canWrite: report.isStateDirWritable,
   unread: report.pendingChanges,
-  dryRun: true,
   links: report.linkQuality && encodeLinkQualityReport(report.linkQuality),
-  paced: true,
   steps: report.clockSteps,
   ahead: report.clockLeads,
-  // A peer may look for this key only at the end.
   complete: predictionId,
 });
 

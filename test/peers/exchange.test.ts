@@ -85,7 +85,7 @@ test('joins, leaves and messages in the CPG group are counted', async () => {
 
 test('a report lasts beyond its repetition, and expires if it hangs', async () => {
   await pass(60);
-  corosync.deliver(2, '{"quorate":true,"stays":[],"paced":true}');
+  corosync.deliver(2, '{"quorate":true}');
   await pass(340);
   expect(await listReportingNodes()).toBe('1,2');
   await pass(40);
@@ -96,9 +96,9 @@ test('a prediction that is sent apart counts while the report names it', async (
   const prediction = '{"prediction":{"notReady":["vip"]}}';
   const id = createHash('sha256').update(prediction).digest('hex').slice(0, 16);
   corosync.deliver(2, prediction);
-  corosync.deliver(2, `{"quorate":true,"stays":[],"complete":"${id}","clock":1}`);
+  corosync.deliver(2, `{"quorate":true,"complete":"${id}","clock":1}`);
   expect((await read()).peerReports[2]?.blockedResources).toEqual(['vip']);
-  corosync.deliver(2, '{"quorate":true,"stays":[],"complete":"0123456789abcdef"}');
+  corosync.deliver(2, '{"quorate":true,"complete":"0123456789abcdef"}');
   expect((await read()).peerReports[2]?.blockedResources).toBeUndefined();
 });
 
@@ -116,7 +116,7 @@ test('a late message does not make the clock of its sender look slow, until the 
   await pass(300);
   expect(await send(10_000, 0)).toBe(0);
   expect(await send(11_000, 1)).toBe(0);
-  const report = { quorate: true, paced: true, boot: 'b', steps: 1, ahead: { 1: 11 } };
+  const report = { quorate: true, boot: 'b', steps: 1, ahead: { 1: 11 } };
   corosync.deliver(2, JSON.stringify({ ...report, clock: Date.now() - 11_000 }));
   expect(await send(11_100, 1)).toBeCloseTo(11_000, -3);
 });
@@ -125,7 +125,7 @@ test('a node failure waits for the history of the peers, which may show a clean 
   const getDelay = async () =>
     (await read()).alerts.find(({ check }) => check.id === 'CorosyncNodeVanished')
       ?.forSeconds;
-  corosync.deliver(2, '{"quorate":true,"stays":[],"paced":true}');
+  corosync.deliver(2, '{"quorate":true}');
   corosync.join([1, 2, 3, 4]);
   await pass(2);
   expect(await getDelay()).toBe(90);

@@ -15,7 +15,7 @@ import { pass, read, corosync as receiver, scrape } from '../support/simulation.
 // The exporter under test has a Corosync of its own, with one simulated peer. Its messages
 // also reach the exporter of the simulation, as those of node2.
 
-const PEER_REPORT = '{"quorate":true,"stays":[],"dryRun":true,"paced":true,"boot":"b"}';
+const PEER_REPORT = '{"quorate":true,"boot":"b"}';
 
 let corosync: ReturnType<typeof createDemoCorosync>;
 let monitor: ClusterMonitor;

@@ -195,10 +195,7 @@ export class TestCluster {
         quorate,
         down,
         notReady: [],
-        stays: [],
         boot: `a000000${id}`,
-        dryRun: true,
-        paced: true,
         steps: 0,
       };
       const text =
