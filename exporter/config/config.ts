@@ -72,11 +72,13 @@ async function readSettingsFile(file: string): Promise<readonly YamlSetting[]> {
   return parseYamlSettings(file, text, KNOWN_KEYS);
 }
 
+const COLLECTOR_PREFIX = 'collector.';
+
 /** Lists the names of the collectors that the operator has disabled. */
 export const listDisabledCollectors = (config: ExporterConfig): readonly string[] =>
-  (['pacemaker', 'proxmox', 'drbd'] as const).filter(
-    (name) => !config[`collector.${name}`],
-  );
+  Object.entries(config)
+    .filter(([name, value]) => name.startsWith(COLLECTOR_PREFIX) && value === false)
+    .map(([name]) => name.slice(COLLECTOR_PREFIX.length));
 
 /**
  * Whether `usually-off` or an entry under `checks` names a node or resource. Such names can

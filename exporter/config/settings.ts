@@ -19,28 +19,13 @@ export interface ListenAddress {
 }
 
 /** The parsed value of each setting, by the name of its flag and YAML key. */
-export interface SettingValues {
-  /** The first listen address. Service discovery announces its port. */
-  readonly 'web.listen-address': ListenAddress;
-  readonly 'web.telemetry-path': string;
-  readonly 'web.config.file': string | undefined;
-  readonly 'web.reboot-lock': boolean;
-  /** The pause after each batch of Corosync events, in milliseconds. It limits CPU usage. */
-  readonly 'dispatch.interval': number;
-  readonly 'cpg.join': boolean;
-  readonly 'metrics-only': boolean;
-  readonly 'ha-cluster-metrics': boolean;
-  /** The names of the nodes that are switched off most of the time. */
-  readonly 'usually-off': readonly string[] | undefined;
-  readonly 'collector.pacemaker': boolean;
-  readonly 'collector.proxmox': boolean;
-  readonly 'collector.drbd': boolean;
-  readonly 'collector.stats': RegExp | undefined;
-  readonly 'pacemaker.attributes': RegExp | undefined;
-  readonly 'pacemaker.exit-reasons': boolean;
-  readonly 'log.level': LogLevel;
-  readonly 'log.format': LogFormat;
-}
+export type SettingValues = {
+  readonly [Name in keyof Definitions]:
+    | ReturnType<Definitions[Name]['parse']>
+    | (Definitions[Name] extends { readonly default: string } ? never : undefined);
+};
+
+type Definitions = typeof DEFINITIONS;
 
 /** The name of a setting, which is both its flag and its key in exporter.yml. */
 export type SettingName = keyof SettingValues;
@@ -66,10 +51,22 @@ export interface SettingDefinition<Value> {
 /** Thrown by the parser of a setting. The message says what to write instead. */
 export class InvalidSettingValueError extends Error {}
 
-/** The definitions of all settings, in the order of `--help` and the documentation. */
-export const settings: {
-  readonly [Name in SettingName]: SettingDefinition<SettingValues[Name]>;
-} = {
+/** Declares a boolean setting. */
+const defineSwitch = (
+  isOnByDefault: boolean,
+  help: string,
+): SettingDefinition<boolean> & { readonly default: string } => ({
+  default: `${isOnByDefault}`,
+  help,
+  parse: parseBoolean,
+});
+
+/**
+ * The only declaration of each setting. The type of its value follows from `parse`. A switch
+ * `collector.NAME` turns off the collector with that name.
+ */
+const DEFINITIONS = {
+  /** Its value is the first listen address. Service discovery announces that port. */
   'web.listen-address': {
     default: `:${DEFAULT_PORT}`,
     placeholder: 'ADDRESS',
@@ -87,52 +84,38 @@ export const settings: {
     help: 'File with TLS settings and users, in the format of exporter-toolkit',
     parse: parseFilePath,
   },
-  'web.reboot-lock': {
-    default: 'false',
-    help: 'Let a POST to /api/v1/may-reboot acquire the reboot lock',
-    parse: parseBoolean,
-  },
+  'web.reboot-lock': defineSwitch(
+    false,
+    'Let a POST to /api/v1/may-reboot acquire the reboot lock',
+  ),
+  /** Its value is in milliseconds. */
   'dispatch.interval': {
     default: '1s',
     placeholder: 'DURATION',
     help: 'Pause after each batch of Corosync events, to limit CPU usage',
     parse: parseDispatchIntervalMs,
   },
-  'cpg.join': {
-    default: 'true',
-    help: 'Exchange reports with the other exporters in a CPG group',
-    parse: parseBoolean,
-  },
-  'metrics-only': {
-    default: 'false',
-    help: 'Join no CPG group, write no file, and serve no status page, JSON API or reboot lock',
-    parse: parseBoolean,
-  },
-  'ha-cluster-metrics': {
-    default: 'false',
-    help: 'Also expose the metrics of ha_cluster_exporter, including all node attributes',
-    parse: parseBoolean,
-  },
+  'cpg.join': defineSwitch(
+    true,
+    'Exchange reports with the other exporters in a CPG group',
+  ),
+  'metrics-only': defineSwitch(
+    false,
+    'Join no CPG group, write no file, and serve no status page, JSON API or reboot lock',
+  ),
+  'ha-cluster-metrics': defineSwitch(
+    false,
+    'Also expose the metrics of ha_cluster_exporter, including all node attributes',
+  ),
+  /** The names of the nodes that are switched off most of the time. */
   'usually-off': {
     placeholder: 'NODES',
     help: 'Nodes whose absence raises no alert and blocks no reboot, separated by commas',
-    parse: (text) => text.split(/[\s,]+/).filter(Boolean),
+    parse: (text: string): readonly string[] => text.split(/[\s,]+/).filter(Boolean),
   },
-  'collector.pacemaker': {
-    default: 'true',
-    help: 'Monitor Pacemaker and SBD',
-    parse: parseBoolean,
-  },
-  'collector.proxmox': {
-    default: 'true',
-    help: 'Monitor Proxmox VE HA',
-    parse: parseBoolean,
-  },
-  'collector.drbd': {
-    default: 'true',
-    help: 'Monitor DRBD',
-    parse: parseBoolean,
-  },
+  'collector.pacemaker': defineSwitch(true, 'Monitor Pacemaker and SBD'),
+  'collector.proxmox': defineSwitch(true, 'Monitor Proxmox VE HA'),
+  'collector.drbd': defineSwitch(true, 'Monitor DRBD'),
   'collector.stats': {
     placeholder: 'REGEX',
     help: "Also expose the matching keys of Corosync's stats map, such as ^stats.srp",
@@ -143,26 +126,30 @@ export const settings: {
     help: 'Also expose the matching Pacemaker attributes, such as ^hana_.*_sync_state',
     parse: parseRegExp,
   },
-  'pacemaker.exit-reasons': {
-    default: 'false',
-    help: "Add the resource agent's message to a failure. It can contain a password",
-    parse: parseBoolean,
-  },
+  'pacemaker.exit-reasons': defineSwitch(
+    false,
+    "Add the resource agent's message to a failure. It can contain a password",
+  ),
   'log.level': {
     default: 'info',
     placeholder: 'LEVEL',
     help: 'Lowest level to log: debug, info, warn or error',
     choices: LOG_LEVELS,
-    parse: (text) => parseChoice(text.toLowerCase(), LOG_LEVELS),
+    parse: (text: string): LogLevel => parseChoice(text.toLowerCase(), LOG_LEVELS),
   },
   'log.format': {
     default: 'logfmt',
     placeholder: 'FORMAT',
     help: 'Format of the log: logfmt or json',
     choices: LOG_FORMATS,
-    parse: (text) => parseChoice(text.toLowerCase(), LOG_FORMATS),
+    parse: (text: string): LogFormat => parseChoice(text.toLowerCase(), LOG_FORMATS),
   },
-};
+} satisfies Readonly<Record<string, SettingDefinition<unknown>>>;
+
+/** The definitions of all settings, in the order of `--help` and the documentation. */
+export const settings: {
+  readonly [Name in SettingName]: SettingDefinition<SettingValues[Name]>;
+} = DEFINITIONS;
 
 /** Whether a flag or YAML key is the name of a setting. */
 export const isSettingName = (name: string): name is SettingName =>

@@ -5,7 +5,12 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { requestReboot } from '../../exporter/cli/may-reboot/command.ts';
-import { listDisabledCollectors, readConfig } from '../../exporter/config/config.ts';
+import { collectors } from '../../exporter/collectors/index.ts';
+import {
+  listDisabledCollectors,
+  readConfig,
+  settings,
+} from '../../exporter/config/config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -33,6 +38,18 @@ test('metrics-only takes precedence over cpg.join, and its flag over the file', 
     'metrics-only': false,
     'cpg.join': true,
   });
+});
+
+test('each switch below collector disables the collector with its name', async () => {
+  const switches = Object.entries(settings).filter(
+    ([name, { placeholder }]) => name.startsWith('collector.') && !placeholder,
+  );
+  expect(switches).not.toEqual([]);
+  for (const [name] of switches) {
+    const disabled = listDisabledCollectors(await readSettings('', `--no-${name}`));
+    expect(disabled.map((each) => `collector.${each}`)).toEqual([name]);
+    expect(collectors.map((each) => each.name)).toContain(disabled[0]);
+  }
 });
 
 test('a collector is disabled by its flag or in the file, and none by default', async () => {
