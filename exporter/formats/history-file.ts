@@ -1,9 +1,9 @@
 // The lines of the history file. docs/development/formats/history-file.md specifies the format.
 
 import { type ClusterEvent, createGeneralEvictionNote } from '../model/event.ts';
-import { isClusterEvent, isKnownEventKind } from '../model/event-validation.ts';
 import type { MembershipRecord } from '../model/membership-record.ts';
 import { isTimestampMs, parseJsonObject } from '../util/validate.ts';
+import { isClusterEvent, isKnownEventKind } from './event.ts';
 import { convertV1HeartbeatToMembershipRecord } from './history-file-1.ts';
 import {
   parseMembershipRecord,

@@ -2,7 +2,6 @@
 // docs/development/formats/peer-messages.md describes them.
 
 import { createHash } from 'node:crypto';
-import { isClusterEvent } from '../model/event-validation.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 import type { FailoverBlocker } from '../model/service.ts';
 import type { ClockIdentity, SharedHistory } from '../model/shared-history.ts';
@@ -17,6 +16,7 @@ import {
   parseJsonObject,
   type Validator,
 } from '../util/validate.ts';
+import { isClusterEvent } from './event.ts';
 import {
   decodeLinkQualityReport,
   encodeLinkQualityReport,

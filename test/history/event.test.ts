@@ -1,4 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { isClusterEvent } from '../../exporter/formats/event.ts';
 import { getEventId } from '../../exporter/formats/event-id.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
@@ -6,7 +7,6 @@ import {
 } from '../../exporter/model/event.ts';
 import { logEvent } from '../../exporter/model/event-logging.ts';
 import { describeEvent } from '../../exporter/model/event-text.ts';
-import { isClusterEvent } from '../../exporter/model/event-validation.ts';
 import { log } from '../../exporter/util/log.ts';
 import { RELEASED_EVENT_IDS } from './released-event-ids.ts';
 

@@ -1,3 +1,6 @@
+import type { AbsenceEvidence } from '../model/absence.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../model/corosync-unreachable.ts';
+import type { ClusterEvent } from '../model/event.ts';
 import {
   type FieldValidators,
   hasFields,
@@ -11,9 +14,6 @@ import {
   optional,
   type Validator,
 } from '../util/validate.ts';
-import type { AbsenceEvidence } from './absence.ts';
-import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from './corosync-unreachable.ts';
-import type { ClusterEvent } from './event.ts';
 
 /** An event of one kind, without the fields that all events have. */
 type OwnFields<Kind, Event = ClusterEvent> = Event extends {
