@@ -1,5 +1,5 @@
-import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { hasBcrypt } from '../../src/crypt.ts';
+import { http } from '../util/node-http.ts';
 import { parseDurationMs } from './duration.ts';
 import { readTlsConfig, requiresVerifiedClient, type TlsConfig } from './tls-config.ts';
 import type { YamlSetting } from './yaml.ts';
@@ -142,8 +142,8 @@ function readHeaders(settings: ReadonlyMap<string, YamlSetting>): WebConfig['hea
     // Node.js decides on keep-alive from the request.
     if (value === undefined || name.toLowerCase() === 'connection') continue;
     try {
-      validateHeaderName(name);
-      validateHeaderValue(name, `${value}`);
+      http.validateHeaderName(name);
+      http.validateHeaderValue(name, `${value}`);
     } catch {
       throw error('write a valid HTTP header, in ASCII');
     }
