@@ -2,12 +2,6 @@ import { type ExporterConfig, namesNodesOrResources } from '../config/config.ts'
 import type { RebootAnswer } from '../model/reboot.ts';
 import { version } from '../util/version.ts';
 import type { CommandLine } from './arguments.ts';
-import { formatCommandHelp, formatProgramHelp } from './help.ts';
-import {
-  formatRebootAnswer,
-  requestReboot,
-  requestRelease,
-} from './may-reboot/command.ts';
 import { findControlSocketDirectory } from './running-exporter.ts';
 import { formatJsonLine, printAndExit } from './terminal.ts';
 
@@ -16,6 +10,10 @@ type Action = (config: ExporterConfig, commandLine: CommandLine) => Promise<void
 /** The implementation of each command. Each one imports only the modules that it needs. */
 export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = {
   async serve(config, { demo, configFile }) {
+    // The optimizing compilers would cost the daemon more than they save. In the first line of
+    // main.ts, these flags would make every command compile Node.js' own modules again.
+    const { setFlagsFromString } = await import('node:v8');
+    setFlagsFromString('--no-opt --no-maglev');
     const { startExporterDaemon } = await import('./serve/serve.ts');
     await startExporterDaemon(config, demo, configFile);
   },
@@ -40,6 +38,7 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     await runCheckCommand(config, commandLine);
   },
   async 'may-reboot'(config, commandLine) {
+    const { formatRebootAnswer } = await import('./may-reboot/command.ts');
     const answer = await obtainRebootAnswer(config, commandLine);
     const format = commandLine.json ? formatJsonLine : formatRebootAnswer;
     printAndExit(format(answer), answer.yes ? 0 : 1);
@@ -58,8 +57,10 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
       );
     printAndExit(`${lines.join('\n')}\n`, 0);
   },
-  help: async (_, { command }) =>
-    printAndExit(`${command ? formatCommandHelp(command) : formatProgramHelp()}\n`, 0),
+  async help(_, { command }) {
+    const { formatCommandHelp, formatProgramHelp } = await import('./help.ts');
+    printAndExit(`${command ? formatCommandHelp(command) : formatProgramHelp()}\n`, 0);
+  },
   version: async () => printAndExit(`corosync-exporter ${version}\n`, 0),
 };
 
@@ -75,6 +76,7 @@ async function obtainRebootAnswer(
       ? reboots.release(node, force)
       : reboots.decide({ node, dryRun, acceptsUnknown });
   }
+  const { requestReboot, requestRelease } = await import('./may-reboot/command.ts');
   const isMetricsOnly = config['metrics-only'];
   if (release) return requestRelease(directory, node, force, isMetricsOnly);
   const { askCephIfLocalDaemonsCanStop } = await import('../reboot/ceph/query.ts');

@@ -34,16 +34,14 @@ test('SIGUSR1 neither opens the debugger nor stops the exporter', async () => {
   expect(server.readLog()).not.toContain('Debugger');
 });
 
-test('a debugger that SIGUSR1 has opened before the program was loaded is closed', async () => {
+test('SIGUSR1 opens no debugger while the program is being loaded', async () => {
   const file = join(tempDir, 'early-signal.cjs');
-  writeFileSync(
-    file,
-    "process.kill(process.pid, 'SIGUSR1'); while (!require('node:inspector').url());",
-  );
+  writeFileSync(file, "process.kill(process.pid, 'SIGUSR1');");
   const server = await startDemoServer('127.0.0.1:0', {
     NODE_OPTIONS: `--inspect-port=0 --require=${file}`,
   });
   expect(countListeningSockets(server)).toBe(1);
+  expect(server.readLog()).not.toContain('Debugger');
 });
 
 test('a developer can open the debugger with --inspect', async () => {

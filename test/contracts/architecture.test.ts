@@ -20,6 +20,10 @@ function listImports(file: string): string[] {
   );
 }
 
+/** Lists the flags of Node.js in the shebang line. */
+const listNodeFlags = (): string[] =>
+  /node (.*)/.exec(readFileSync('exporter/main.ts', 'utf8'))?.[1]?.split(' ') ?? [];
+
 /**
  * The directories of `exporter/`, lowest layer first. A directory may import from lower
  * layers only, so directories in the same layer do not import each other.
@@ -157,16 +161,28 @@ test('the exporter and its helpers track no prefix of cmap, and list no keys', (
   ]).toEqual([]);
 });
 
+test('no import statement loads node:http, whose exports include a WebSocket client', () => {
+  const importsHttp = (file: string): boolean =>
+    /^import (?!type )[^;]*'node:http'/m.test(readFileSync(file, 'utf8'));
+  expect(files.filter(importsHttp)).toEqual([]);
+});
+
+test("the V8 flags of the shebang line keep the code cache of Node.js' own modules valid", () => {
+  const readCacheTag = (flags: readonly string[]): string =>
+    execFileSync(process.execPath, [...flags, '--print', 'v8.cachedDataVersionTag()'], {
+      encoding: 'utf8',
+    });
+  expect(readCacheTag(listNodeFlags())).toBe(readCacheTag([]));
+});
+
 test('the shebang line fits the 127-character limit of old kernels', () => {
   const [line = ''] = readFileSync('exporter/main.ts', 'utf8').split('\n');
   expect(line.length).toBeLessThanOrEqual(127);
 });
 
 test('the V8 flags do not fix the random seed, which also seeds hash tables', () => {
-  const [, flags = ''] =
-    /node (.*)/.exec(readFileSync('exporter/main.ts', 'utf8')) ?? [];
   const random = () =>
-    execFileSync(process.execPath, [...flags.split(' '), '--print', 'Math.random()'], {
+    execFileSync(process.execPath, [...listNodeFlags(), '--print', 'Math.random()'], {
       encoding: 'utf8',
     });
   expect(random()).not.toBe(random());

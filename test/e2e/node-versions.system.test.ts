@@ -35,27 +35,35 @@ afterAll(() => lab?.down());
 const getSearchPath = (version: string): string =>
   `${join(tempDir, 'node_modules', `node-${version}`, 'bin')}:${process.env.PATH}`;
 
-test.each(unsupportedVersions)('Node.js %s gets one line and status 2', (version) => {
-  const env = { PATH: getSearchPath(version) };
-  expect(
-    spawnSync(EXPORTER_PATH, ['--demo', '--once'], { env, encoding: 'utf8' }),
-  ).toMatchObject({
-    status: 2,
-    stdout: '',
-    stderr: `corosync-exporter: Node.js ${version} is too old. Install Node.js 26 or later.\n`,
-  });
-});
+test.each([
+  ['18.19.1', 9, /: bad option: --disable-sigusr1\n$/],
+  [
+    '24.21.0',
+    2,
+    /^corosync-exporter: Node.js 24.21.0 is too old. Install Node.js 26 or later.\n$/,
+  ],
+])(
+  'Node.js %s refuses to run the exporter, with status %d',
+  (version, status, line) => {
+    const env = { PATH: getSearchPath(version) };
+    expect(
+      spawnSync(EXPORTER_PATH, ['--demo', '--once'], { env, encoding: 'utf8' }),
+    ).toMatchObject({ status, stdout: '', stderr: expect.stringMatching(line) });
+  },
+);
 
 test.each(versions)('the exporter runs on Node.js %s', async (version) => {
   const PATH = getSearchPath(version);
   const exporter = new Exporter(lab, 1, { env: { ...process.env, PATH } });
   const { body } = await exporter.scrapeUntil(isUp);
   expect(body).toContain(`node_version="${version}"`);
+  exporter.process.kill('SIGUSR1');
   expect((await exporter.scrape('/')).body).toContain('<h1>Quorate</h1>');
   await expect
     .poll(() => lab.exec(1, 'env', [`PATH=${PATH}`, EXPORTER_PATH, 'status']))
     .toMatchObject({ code: 0, stdout: expect.stringMatching(/^Quorum: +quorate/m) });
-  await exporter.stop('SIGTERM');
+  expect(await exporter.stop('SIGTERM')).toBe(0);
+  expect(exporter.logLines.join()).not.toContain('Debugger');
 });
 
 test.each(versions)(
