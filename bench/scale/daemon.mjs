@@ -75,9 +75,9 @@ async function redirectHelperFiles() {
   const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
   const { DrbdStatusReader } = await load('collectors/drbd/reader');
   const factories = {
-    pacemaker: ({ onChange }) =>
+    pacemaker: ({ onChange, shownAttributes }) =>
       new PacemakerStatusReader(
-        createStatusFileReader(runDirectory, onChange),
+        createStatusFileReader(runDirectory, onChange, shownAttributes),
         undefined,
         undefined,
         () => WITHOUT_SBD,

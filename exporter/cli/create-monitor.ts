@@ -10,6 +10,8 @@ import { createOfflineNodeReader } from '../monitor/offline-node-reader.ts';
 import { listLocalCephDaemons } from '../reboot/ceph/daemons.ts';
 import { listOwnChecks } from '../reboot/own-checks.ts';
 
+const ANY_NAME = /^/;
+
 /** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
 export async function createClusterMonitor(
   config: ExporterConfig,
@@ -44,6 +46,9 @@ export async function createClusterMonitor(
     readers: createComponentStatusReaders(
       {
         attributes: config['pacemaker.attributes'],
+        shownAttributes: config['ha-cluster-metrics']
+          ? ANY_NAME
+          : config['pacemaker.attributes'],
         showsExitReasons: options.showsExitReasons,
         failingBeforeRestart: options.alertTracker?.beforeRestart?.checkIds,
         // Pacemaker deletes a failure as soon as it has fenced the node for it, so every

@@ -73,6 +73,8 @@ export interface RebootContribution<State> {
 export interface ComponentStatusReaderOptions {
   /** Selects Pacemaker's node attributes by name. */
   readonly attributes?: RegExp | undefined;
+  /** Selects the node attributes that any output shows. These include `attributes`. */
+  readonly shownAttributes?: RegExp | undefined;
   /** Whether a failure quotes the resource agent: `pacemaker.exit-reasons`. */
   readonly showsExitReasons?: boolean | undefined;
   /** The IDs of the checks whose alerts the previous process of the exporter has saved. */

@@ -45,9 +45,15 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
     ...attributeSelectionChecks,
   ],
   checkInputs: pacemakerCheckInputs,
-  createReader: ({ attributes, showsExitReasons, failingBeforeRestart, onChange }) =>
+  createReader: ({
+    attributes,
+    shownAttributes,
+    showsExitReasons,
+    failingBeforeRestart,
+    onChange,
+  }) =>
     new PacemakerStatusReader(
-      createStatusFileReader(undefined, onChange),
+      createStatusFileReader(undefined, onChange, shownAttributes),
       attributes,
       requestPacemakerStatusRefresh,
       createSettingsReportReader(),

@@ -1,12 +1,15 @@
+import { once } from 'node:events';
 import {
   appendFileSync,
   mkdtempSync,
   renameSync,
   rmSync,
   utimesSync,
+  watch,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/reading/helper-client.ts';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reading/reader.ts';
@@ -83,6 +86,57 @@ test('each new status triggers exactly one change notification', async () => {
     await expect.poll(() => changed.mock.calls.length).toBe(number);
     expect(read('status')?.text).toBe(`${number}`);
   }
+});
+
+const buildStatus = ({ score = 5, date = 0, generation = 1, online = true }): string =>
+  `<last_update time="${date}"/><node online="${online}"/><node_attributes><node name="node2">
+<attribute name="master-db" value="${score}"/><attribute name="site" value="a"/>
+</node></node_attributes></pacemaker-result><!-- ${generation} -->`;
+
+/** Publishes a first status, and reads it. `publish` resolves once the watchers have seen the next. */
+function watchStatus(shownAttributes?: RegExp) {
+  const directory = mkdtempSync(join(tempDir, 'helper-'));
+  const path = join(directory, 'status.xml');
+  writeFileSync(path, buildStatus({}));
+  const changed = vi.fn();
+  const read = createStatusFileReader(directory, changed, shownAttributes);
+  read('status');
+  const publish = async (text: string): Promise<void> => {
+    const watcher = watch(path);
+    writeFileSync(`${path}.new`, text);
+    renameSync(`${path}.new`, path);
+    await once(watcher, 'change');
+    watcher.close();
+    await setImmediate();
+  };
+  return { changed, publish, readText: () => read('status')?.text };
+}
+
+test.each([undefined, /^site$/])(
+  'a new score is neither announced nor returned if the outputs show %s, but the next change is',
+  async (shownAttributes) => {
+    const { changed, publish, readText } = watchStatus(shownAttributes);
+    await publish(buildStatus({ score: 6, date: 1 }));
+    expect(readText()).toBe(buildStatus({}));
+    await publish(buildStatus({ score: 7, date: 2 }));
+    expect(changed).not.toHaveBeenCalled();
+    const failure = buildStatus({ score: 7, date: 3, online: false });
+    await publish(failure);
+    expect(changed).toHaveBeenCalledOnce();
+    expect(readText()).toBe(failure);
+  },
+);
+
+test.each([
+  ['a new score that an output shows', { score: 6 }, /^master-/],
+  ['a new score and a new generation', { score: -1, generation: 2 }, undefined],
+  ['a new score and a lost node', { score: 6, online: false }, undefined],
+  ['no visible change, as for the configuration', { date: 1 }, undefined],
+])('a status with %s is announced and returned', async (_, change, shownAttributes) => {
+  const { changed, publish, readText } = watchStatus(shownAttributes);
+  await publish(buildStatus(change));
+  expect(changed).toHaveBeenCalledOnce();
+  expect(readText()).toBe(buildStatus(change));
 });
 
 test('a stopped Pacemaker stays down, and refuses reboots, while its helper is stopped too', async ({

@@ -3,7 +3,6 @@ import { findNodeByName } from '../lookup.ts';
 import { isFenceDevice } from '../resource-status.ts';
 import type {
   LocationBan,
-  NodeAttribute,
   PacemakerNode,
   PacemakerResource,
   PacemakerState,
@@ -16,6 +15,7 @@ import {
   listFenceDeviceSetsForNode,
   readFenceTargets,
 } from './fence-devices.ts';
+import { readNodeAttributes } from './node-attributes.ts';
 import {
   adoptRolesFromMonitors,
   dropFailedDuplicateInstances,
@@ -103,7 +103,7 @@ export function parsePacemakerStatus(
     databases: parseDatabases(reasonsXml),
     reboot: parseRebootSimulation(reasonsXml),
     attributes: readNodeAttributes(
-      findChild(root, 'node_attributes'),
+      listChildren(findChild(root, 'node_attributes'), 'node'),
       attributePattern,
     ),
     clusterAttributes: [...cib.options]
@@ -319,17 +319,3 @@ function readBan({ attributes }: XmlElement): LocationBan[] {
     },
   ];
 }
-
-const readNodeAttributes = (
-  section: XmlElement | undefined,
-  pattern: RegExp | undefined,
-): NodeAttribute[] =>
-  listChildren(section, 'node').flatMap((node) =>
-    listChildren(node, 'attribute')
-      .filter(({ attributes }) => pattern?.test(String(attributes.name)))
-      .map(({ attributes: { name, value } }) => ({
-        node: String(node.attributes.name),
-        name: String(name),
-        value: String(value),
-      })),
-  );

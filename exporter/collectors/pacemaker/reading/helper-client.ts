@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text as readStream } from 'node:stream/consumers';
 import { memoizeLast } from '../../../util/memoize.ts';
+import { differOnlyInHiddenAttributes } from '../parse/node-attributes.ts';
 import { parseCrmVerifyErrors, parseSbdFileTimeouts } from '../parse/settings.ts';
 import type { CorosyncStateWithPacemaker, SbdDevice } from '../state.ts';
 
@@ -61,18 +62,22 @@ export interface StatusFileWithLiveness {
 
 /**
  * Returns a function that reads the files of the helper pacemaker-status. After each read
- * of the status, `onChange` is called once when the status next changes.
+ * of the status, `onChange` is called once when the status next changes. A change of node
+ * attributes alone counts only if `shownAttributes` selects one of them.
  */
 export function createStatusFileReader(
   directory = HELPER_DIRECTORY,
   onChange?: () => void,
+  shownAttributes?: RegExp,
 ): PacemakerStatusFileReader {
-  const statusPath = join(directory, 'status.xml');
-  const watchStatus = onChange && createOneShotWatcher(statusPath, onChange);
   const open = (file: string) => createCachedReader(join(directory, file));
   const readers = {
     format: open('format.xml'),
-    status: open('status.xml'),
+    status: createWatchingStatusReader(
+      join(directory, 'status.xml'),
+      onChange,
+      shownAttributes,
+    ),
     configuration: open('configuration.xml'),
     reasons: open('reasons.xml'),
     losses: open('losses.xml'),
@@ -82,8 +87,6 @@ export function createStatusFileReader(
   const parseChangedLiveness = memoizeLast(parseLiveness);
   let heartbeat = { mtimeMs: 0, monotonicMs: Number.NEGATIVE_INFINITY };
   return (name) => {
-    // An exception for a missing file would cost more than the test.
-    if (name === 'status' && existsSync(statusPath)) watchStatus?.();
     const file = readers[name]();
     if (file === undefined) return undefined;
     // The other files count as being as old as the status.
@@ -158,36 +161,84 @@ export function createSettingsReportReader(
   return () => parse(readVerification()?.text, readSbd()?.text);
 }
 
-/** Returns a function that arranges one call of `onChange` at the next change of a file. */
-function createOneShotWatcher(path: string, onChange: () => void): () => void {
-  let watcher: FSWatcher | undefined;
-  const stop = (): void => {
-    watcher?.close();
-    watcher = undefined;
+/**
+ * Returns a function that reads status.xml, and arranges one call of `onChange` at its next change.
+ * Database agents write a node attribute at every monitor. If no output shows that attribute, the
+ * function keeps returning the earlier text, so that its caller has nothing to parse.
+ */
+function createWatchingStatusReader(
+  path: string,
+  onChange: (() => void) | undefined,
+  shownAttributes: RegExp | undefined,
+): CachedFileReader {
+  let latestText = '';
+  let returnedText = '';
+  let isLatestIgnored = false;
+  const read = createCachedReader(path, (text) => {
+    isLatestIgnored = differOnlyInHiddenAttributes(text, latestText, shownAttributes);
+    latestText = text;
+    if (!isLatestIgnored) returnedText = text;
+    return returnedText;
+  });
+  const watcher = new OneShotWatcher(path, () => {
+    if (watchAndRead()?.text && isLatestIgnored) return;
+    watcher.stop();
+    onChange?.();
+  });
+  // The watch comes first, so that no change falls between the two.
+  const watchAndRead: CachedFileReader = () => {
+    if (onChange) watcher.start();
+    return read();
   };
-  const notify = (): void => {
-    // The helper replaces the file, so this watcher would see no further change.
-    stop();
-    onChange();
-  };
-  return () => {
-    try {
-      watcher ??= watch(path, { persistent: false }, notify).on('error', stop);
-    } catch {
-      // The file does not exist yet, or the system's limit on watches is reached.
-    }
-  };
+  return watchAndRead;
 }
+
+/** Calls a function at the next change of a file, once after each `start()`. */
+class OneShotWatcher {
+  readonly #path: string;
+  readonly #onChange: () => void;
+  #watcher: FSWatcher | undefined;
+
+  constructor(path: string, onChange: () => void) {
+    this.#path = path;
+    this.#onChange = onChange;
+  }
+
+  start(): void {
+    // An exception for a missing file would cost more than the test.
+    if (this.#watcher || !existsSync(this.#path)) return;
+    try {
+      this.#watcher = watch(this.#path, { persistent: false }, () => {
+        // The helper replaces the file, so this watcher would see no further change.
+        this.stop();
+        this.#onChange();
+      }).on('error', () => this.stop());
+    } catch {
+      // The file has just been deleted, or the system's limit on watches is reached.
+    }
+  }
+
+  stop(): void {
+    this.#watcher?.close();
+    this.#watcher = undefined;
+  }
+}
+
+type CachedFileReader = () =>
+  | { text: string; size: number; mtimeMs: number }
+  | undefined;
 
 /**
  * Returns a function that reads a file only when it has changed. The result is undefined
- * for a missing file, and has an empty text for an oversized or special file.
+ * for a missing file, and has an empty text for an oversized or special file. `select` gets the
+ * content of each version, and returns the text to use for it.
  */
 function createCachedReader(
   path: string,
-): () => { text: string; size: number; mtimeMs: number } | undefined {
+  select = (content: string): string => content,
+): CachedFileReader {
   const readVersion = memoizeLast((..._version: number[]) =>
-    readFileSync(path, 'utf8'),
+    select(readFileSync(path, 'utf8')),
   );
   return () => {
     try {
