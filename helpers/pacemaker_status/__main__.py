@@ -57,6 +57,8 @@ class MainLoop:
                     self.crm_mon.start()
                 try:
                     self.handle_next_event()
+                    if not self.status.publish_configuration_if_due():
+                        self.crm_mon.schedule_retry()
                 except EOFError:
                     self.status.invalidate()
                 except EXPECTED_ERRORS as error:
@@ -98,9 +100,10 @@ class MainLoop:
         self.liveness_content = content
 
     def handle_next_event(self) -> None:
-        """Waits for a signal, a refresh request or output of crm_mon, at most until the next prediction is due."""
+        """Waits for a signal, a refresh request or output of crm_mon, at most until a prediction or a read is due."""
         descriptors = [self.stop_descriptor, *self.crm_mon.get_descriptors(), *self.refresh.get_descriptors()]
-        readable = select(descriptors, [], [], self.predictor.get_idle_seconds())[0]
+        timeout_seconds = min(self.predictor.get_idle_seconds(), max(0.0, self.status.read_due_at - monotonic()))
+        readable = select(descriptors, [], [], timeout_seconds)[0]
         if self.stop_descriptor in readable:
             sys.exit()
         self.crm_mon.reap_launcher()

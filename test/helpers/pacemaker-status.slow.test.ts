@@ -85,6 +85,7 @@ beforeAll(() => {
   const script = readFileSync(join(tempDir, 'bin/pacemaker-status'), 'utf8')
     .replace(/\/(run|etc\/\w+)(?=\/sbd)/g, tempDir)
     .replace('SETTLE_TIMEOUT_SECONDS = 60', 'SETTLE_TIMEOUT_SECONDS = 3')
+    .replace('MAX_READ_DELAY_SECONDS = 40', 'MAX_READ_DELAY_SECONDS = 1')
     .replace('FAILURE_PENALTY_TOKENS = 300', 'FAILURE_PENALTY_TOKENS = 30');
   writeFileSync(join(tempDir, 'bin/pacemaker-status'), script, { mode: 0o755 });
 });
@@ -271,6 +272,21 @@ test('increases the generation by one when the configuration changes', async () 
   write('configuration.xml', '<configuration>\n<tags>\n</tags>\n</configuration>\n');
   write('status.xml', laterStatus);
   await expect.poll(readGenerations).toEqual([`${Number(before) + 1}`]);
+});
+
+test('publishes a change of the configuration that coincides with a new promotion score', async () => {
+  const writeScore = (score: number): void =>
+    write(
+      'status.xml',
+      status.replace('</nodes>', `<attribute name="master-db" value="${score}"/>\n$&`),
+    );
+  writeScore(1);
+  await requestPacemakerStatusRefresh(outputDirectory);
+  const before = readGeneration('status.xml');
+  write('configuration.xml', '<configuration>\n<tags>\n</tags>\n</configuration>\n');
+  writeScore(2);
+  await expect.poll(() => readGeneration('status.xml')).not.toBe(before);
+  expect(read('status.xml')).toContain('name="master-db" value="2"');
 });
 
 test.each([
