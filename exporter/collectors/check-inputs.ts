@@ -4,7 +4,7 @@ import type { ResourceManagerState } from '../model/service.ts';
 import type { CorosyncState } from './state.ts';
 
 /** The inputs that the checks of every collector can declare, besides the snapshot's fields. */
-interface CommonDerivedInputs {
+export interface CommonDerivedInputs {
   /** The combined services and nodes of all resource managers. */
   readonly manager: ResourceManagerState;
   readonly localNodeName: string;
