@@ -69,8 +69,8 @@ function configureCluster() {
 }
 
 async function redirectHelperFiles() {
-  const { createStatusFileReader } = await load('collectors/pacemaker/helper-client');
-  const { PacemakerStatusReader } = await load('collectors/pacemaker/reader');
+  const { createStatusFileReader } = await load('collectors/pacemaker/reading/helper-client');
+  const { PacemakerStatusReader } = await load('collectors/pacemaker/reading/reader');
   const { WITHOUT_SBD } = await load('demo/simulated-pacemaker');
   const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
   const { DrbdStatusReader } = await load('collectors/drbd/reader');
