@@ -2,15 +2,12 @@
 //
 // It is plain JavaScript, because `npm run build` has no other tool than the compiler.
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { Marked } from 'marked';
 
-/** The name of each page, by its source. One directory holds them all, so that it can be copied. */
+/** The name of each page, by its source. The pages in docs/development are not served. */
 const PAGES = new Map(
-  globSync('docs/**/*.md').map((file) => [
-    file,
-    file.slice('docs/'.length, -'.md'.length).replaceAll('/', '-').toLowerCase(),
-  ]),
+  globSync('docs/*.md').map((file) => [file, basename(file, '.md')]),
 );
 const { homepage } = JSON.parse(readFileSync('package.json', 'utf8'));
 const isPublished = new URL(homepage).hostname !== 'example.org';

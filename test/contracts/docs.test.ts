@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { clusterDashboard } from '../../dashboards/cluster.ts';
 import { overviewDashboard } from '../../dashboards/clusters.ts';
@@ -11,7 +10,7 @@ import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
 import { hasFixedValues, readDocumentedValues } from '../support/label-values.ts';
 import { findDeadLinks, linkResolves, listAnchors } from '../support/links.ts';
-import { SERVED_DOCS } from '../support/manual.ts';
+import { LINK_FOR_DEVELOPERS, OPERATOR_PAGES, SERVED_DOCS } from '../support/manual.ts';
 import {
   getReleasedFilePath,
   LATEST_RELEASE,
@@ -90,10 +89,7 @@ test('docs/metrics.md lists the values of every label that has a fixed set', () 
 
 test('the docs name only alerts that exist', () => {
   const pattern = /\b(?:Corosync|Pacemaker|Proxmox|Drbd)[A-Z][a-z]\w+/g;
-  for (const file of [
-    'README.md',
-    ...guides.filter((each) => dirname(each) === 'docs'),
-  ])
+  for (const file of ['README.md', ...OPERATOR_PAGES])
     expect(
       (read(file).match(pattern) ?? []).filter((name) => !alertNames.includes(name)),
       file,
@@ -143,7 +139,36 @@ test('the documents of the npm package link only to its own files', () => {
     (each) => each !== 'dist',
   );
   execFileSync('sh', ['-c', `cp -r --parents ${files.join(' ')} "$0"`, tempDir]);
-  expect(findDeadLinks(tempDir)).toEqual([]);
+  expect(findDeadLinks(tempDir)).toEqual([`${tempDir}/${LINK_FOR_DEVELOPERS}`]);
+});
+
+test("no operator's page refers to a developer's page", () => {
+  const pattern = /development\/|CONTRIBUTING|helpers\/README|design note/;
+  expect(OPERATOR_PAGES.filter((file) => pattern.test(read(file)))).toEqual([]);
+});
+
+// The .deb and the .rpm are checked in test/e2e/packages.
+test("the npm package and the served pages omit the developers' pages", {
+  tags: 'slow',
+  timeout: 60_000,
+}, () => {
+  // A copy, because npm would run the build in the checkout, beside other tests.
+  const copy = `${tempDir}/package`;
+  cpSync('docs', `${copy}/docs`, { recursive: true });
+  const { name, version, files } = JSON.parse(read('package.json'));
+  writeFileSync(`${copy}/package.json`, JSON.stringify({ name, version, files }));
+  const archive = execFileSync('npm', ['pack', '--silent'], {
+    cwd: copy,
+    encoding: 'utf8',
+  });
+  const packed = execFileSync('tar', ['-tf', archive.trim()], {
+    cwd: copy,
+    encoding: 'utf8',
+  });
+  expect(packed.match(/docs\/.*\.md/g)?.sort()).toEqual(OPERATOR_PAGES.toSorted());
+  expect(readdirSync('dist/docs').sort()).toEqual(
+    SERVED_DOCS.map((page) => `${page}.html`).sort(),
+  );
 });
 
 test('the exporter serves every page that a dashboard or a rule links to', () => {

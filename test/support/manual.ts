@@ -1,9 +1,14 @@
 import { globSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 
-/** The names under which the exporter serves the pages of the manual. */
-export const SERVED_DOCS = globSync('**/*.md', { cwd: 'docs' }).map((file) =>
-  file.replace('.md', '').replaceAll('/', '-').toLowerCase(),
-);
+/** The pages of the operators' manual. The packages have no others. */
+export const OPERATOR_PAGES = globSync('docs/*.md');
+
+/** The names under which the exporter serves those pages. */
+export const SERVED_DOCS = OPERATOR_PAGES.map((file) => basename(file, '.md'));
+
+/** The only link that leaves the npm package. The registry points it to the repository. */
+export const LINK_FOR_DEVELOPERS = 'README.md: CONTRIBUTING.md';
 
 /** Returns the text below a heading of the runbooks or of the alert reference. */
 export function readManualSection(heading: string): string {

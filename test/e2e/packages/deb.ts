@@ -57,6 +57,10 @@ export async function testDeb(
         [],
       ),
     );
+    await step(
+      "the package omits the developers' pages",
+      () => !machine.sh('dpkg --listfiles corosync-exporter').includes('development'),
+    );
     const pacemaker = variant === 'full';
     await step(
       pacemaker ? 'Pacemaker is responding' : 'the Pacemaker helper is inactive',

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Lab } from '../../lab/lab.ts';
 import { findDeadLinks } from '../../support/links.ts';
+import { LINK_FOR_DEVELOPERS } from '../../support/manual.ts';
 import { testServing } from './serving.ts';
 import { run, step } from './steps.ts';
 
@@ -67,11 +68,9 @@ async function testGlobalInstallation(lab: Lab, directory: string): Promise<void
     `cd ${directory} && export npm_config_prefix=${directory}/global && ${command}`,
   );
   await testProgram(lab, `${directory}/global/bin/corosync-exporter`);
+  const installed = `${directory}/global/lib/node_modules/corosync-exporter`;
   await step('the installed manual has no dead links', () =>
-    deepStrictEqual(
-      findDeadLinks(`${directory}/global/lib/node_modules/corosync-exporter`),
-      [],
-    ),
+    deepStrictEqual(findDeadLinks(installed), [`${installed}/${LINK_FOR_DEVELOPERS}`]),
   );
   const files = [
     ...['pacemaker', 'proxmox', 'drbd'].map((name) => `dist/helpers/${name}-status`),
