@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import {
+  allChecks,
   type ComponentHealthChecks,
   checksByComponent,
   PROMETHEUS_ONLY_ALERTS,
@@ -74,7 +75,7 @@ function renderComponent(component: ComponentHealthChecks): string {
       id,
       listFacts(variants),
       renderImpact(variants, text),
-      renderRebootDecision(variants),
+      linkAlerts(renderRebootDecision(variants)),
       text,
     );
   });
@@ -121,6 +122,12 @@ function describeSeverity([check, ...others]: CheckVariants): string {
 
 const show = (template: string): string =>
   fillTemplate(template, (name) => `*${name}*`);
+
+const ALERT_IDS = new Set(allChecks.map(({ id }) => id));
+
+/** Turns the names of other checks in a check's declaration into links to their entries. */
+const linkAlerts = (text: string): string =>
+  text.replace(/\w+/g, (word) => (ALERT_IDS.has(word) ? linkToAlert(word) : word));
 
 /** Returns the impacts of a check. It also describes the variants, unless `reference` does. */
 function renderImpact(variants: CheckVariants, reference = ''): string {

@@ -1,5 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { expect, test } from 'vitest';
 import { clusterDashboard } from '../../dashboards/cluster.ts';
 import { overviewDashboard } from '../../dashboards/clusters.ts';
@@ -9,7 +16,12 @@ import { generatedFiles } from '../../scripts/generate/files.ts';
 import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
 import { hasFixedValues, readDocumentedValues } from '../support/label-values.ts';
-import { findDeadLinks, linkResolves, listAnchors } from '../support/links.ts';
+import {
+  findDeadLinks,
+  linkResolves,
+  listAnchors,
+  toAnchor,
+} from '../support/links.ts';
 import { LINK_FOR_DEVELOPERS, OPERATOR_PAGES, SERVED_DOCS } from '../support/manual.ts';
 import {
   getReleasedFilePath,
@@ -114,6 +126,40 @@ test('the runbook links of all releases resolve', () => {
   );
 });
 
+test('the pages and sections that the messages name exist', () => {
+  const sources = globSync(['{exporter,dashboards}/**/*.ts', 'config/reboot-checks/*'])
+    .map(read)
+    .join('\n');
+  const links = [...sources.matchAll(/DOCS_URL\}\/(\w+\.md#[\w-]+)/g)].map(
+    ([, link = '']) => link,
+  );
+  const runbooks = [...sources.matchAll(/runbook "(.+?)"/g)].map(
+    ([, name = '']) => `runbooks.md#${toAnchor(name.replace('\\', ''))}`,
+  );
+  const sections = [
+    ...sources.matchAll(/see "(.+?)" in (?:the manual|docs\/updates)/g),
+  ].map(([, name = '']) => `updates.md#${toAnchor(name)}`);
+  for (const targets of [links, runbooks, sections]) {
+    expect(targets).not.toEqual([]);
+    expect(targets.filter((each) => !linkResolves('docs/alerts.md', each))).toEqual([]);
+  }
+});
+
+test('a reference to another page or alert is a link', () => {
+  const pattern =
+    /\S+\.md\b|\b(?:Corosync|Pacemaker|Proxmox|Drbd)[A-Z][a-z]\w+|runbook "|[Ss]ee (?:"|the (?:\w+ )?(?:reference|runbook|manual))/g;
+  // Comments, code, headings and links.
+  const exempt = /<!--.*?-->|```[\s\S]*?```|^(?: {4}|#).*|\[.*?\]\(.*?\)|`.*?`/gm;
+  for (const file of ['README.md', ...OPERATOR_PAGES])
+    expect(read(file).replace(exempt, '…').match(pattern), file).toBeNull();
+});
+
+test('a limit is something that is unknown, late or not checked', () => {
+  const rows = read('docs/limits.md').match(/(?<=^\| kind \|.*\n.*\n)(?:\|.*\n)+/gm);
+  const kinds = rows?.join('').match(/(?<=^\| )[^|]+(?= \|)/gm);
+  expect(new Set(kinds)).toEqual(new Set(['unknown', 'late', 'not checked']));
+});
+
 test('every runbook that stops Corosync says to release the DLM lockspaces', () => {
   const stopping = read('docs/runbooks.md')
     .split(/^## /m)
@@ -186,6 +232,8 @@ test('the links of the served pages resolve', { tags: 'slow' }, () => {
       href.replace(repository, '../../').replace(/^[\w-]+(?=#|$)/, '$&.html'),
     ).filter((target) => !/^https?:/.test(target));
     expect(read(page)).not.toContain('href="https://example.org');
+    // A link to a page that is not served would have become this plain text.
+    expect(read(page)).not.toMatch(/\(<code>[^)]*\.md<\/code>\)/);
     expect(targets).toContain('..');
     expect(targets.filter((target) => !linkResolves(page, target))).toEqual([]);
   }
