@@ -69,7 +69,9 @@ function configureCluster() {
 }
 
 async function redirectHelperFiles() {
-  const { createStatusFileReader } = await load('collectors/pacemaker/reading/helper-client');
+  const { createStatusFileReader } = await load(
+    'collectors/pacemaker/reading/helper-client',
+  );
   const { PacemakerStatusReader } = await load('collectors/pacemaker/reading/reader');
   const { WITHOUT_SBD } = await load('demo/simulated-pacemaker');
   const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
