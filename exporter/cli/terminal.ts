@@ -45,6 +45,7 @@ export function wrapWithHangingIndent(
   text: string,
   columns: number,
 ): readonly string[] {
+  if (prefix.length + text.length <= columns) return [prefix + text];
   const indent = measureWidth(prefix);
   const [first = '', ...words] = text.split(' ');
   const lines: string[] = [];
@@ -90,10 +91,14 @@ export const escapeControlCharacters = (text: string): string =>
   );
 
 /** Returns a copy of a JSON value in whose strings the control characters are escaped. */
-export const escapeControlCharactersInJson = <Json>(json: Json): Json =>
-  JSON.parse(JSON.stringify(json), (_, value) =>
-    typeof value === 'string' ? escapeControlCharacters(value) : value,
-  );
+export function escapeControlCharactersInJson<Json>(json: Json): Json {
+  if (typeof json === 'string') return escapeControlCharacters(json) as Json;
+  if (typeof json !== 'object' || json === null) return json;
+  if (Array.isArray(json)) return json.map(escapeControlCharactersInJson) as Json;
+  const copy = { ...json };
+  for (const key in copy) copy[key] = escapeControlCharactersInJson(copy[key]);
+  return copy;
+}
 
 /** Formats the output of `--json`: one line, with no raw control character that could reach a terminal. */
 export const formatJsonLine = (value: object): string =>
