@@ -189,12 +189,13 @@ export class SimulatedExporterProcess {
 
   /** Runs a command, such as `check --now`, against this daemon. No other child may end meanwhile. */
   runCommand(
-    ...args: string[]
+    args: readonly string[],
+    program = EXPORTER_PATH,
   ): Promise<WithCost<CommandResult & { readonly commandCpuMs: number }>> {
     const options = { ...PIPED_SPAWN_OPTIONS, env: this.#environment };
     return this.measure(async () => {
       const beforeMs = readExitedChildrenCpuMs(process.pid);
-      const result = await collectOutput(spawn(EXPORTER_PATH, args, options));
+      const result = await collectOutput(spawn(program, args, options));
       return {
         ...result,
         commandCpuMs: readExitedChildrenCpuMs(process.pid) - beforeMs,

@@ -12,13 +12,13 @@ export const failedResourcesScenario: ScaleScenario = {
     const node = await simulatePacemakerNode(run, options);
     const exporter = await run.startExporter({ ...node, nodeCount: 3 });
     await exporter.fetch('/metrics');
-    const { code, stdout, cpuMs } = await exporter.runCommand('check', '--now');
+    const { code, stdout, cpuMs } = await exporter.runCommand(['check', '--now']);
     const [firstLine = ''] = stdout.split('\n');
     run.record('`check --now`: exit status', `${code}`);
     run.record('`check --now`: output (bytes)', Buffer.byteLength(stdout));
     run.record('`check --now`: first line (bytes)', Buffer.byteLength(firstLine));
     run.record('`check --now`: in the exporter (CPU ms)', cpuMs);
-    const status = await exporter.runCommand('status');
+    const status = await exporter.runCommand(['status']);
     run.record(
       '`status`: output (lines)',
       status.code === 0

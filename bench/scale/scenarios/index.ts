@@ -1,5 +1,5 @@
 import type { ScaleScenario } from '../scenario.ts';
-import { commandsScenario } from './commands.ts';
+import { commandsScenarios } from './commands.ts';
 import { drbdScenarios } from './drbd.ts';
 import { failedResourcesScenario } from './failed-resources.ts';
 import { fencingsScenario } from './fencings.ts';
@@ -19,7 +19,7 @@ export const scaleScenarios: readonly ScaleScenario[] = [
   ...responsivenessScenarios,
   failedResourcesScenario,
   fencingsScenario,
-  commandsScenario,
+  ...commandsScenarios,
   ...memoryScenarios,
   ...limitScenarios,
 ];

@@ -77,7 +77,7 @@ async function recordAnswer(
   exporter: SimulatedExporterProcess,
   ...command: string[]
 ): Promise<void> {
-  const { code, stdout } = await exporter.runCommand(...command);
+  const { code, stdout } = await exporter.runCommand(command);
   const [line = ''] = stdout.split(/\n| \|/);
   const text = line.length > 260 ? `${line.slice(0, 260)}…` : line;
   run.record(`\`${command.join(' ')}\``, `exit status ${code}: ${text}`);
