@@ -3,48 +3,61 @@
 //
 //   npm run bench -- cost [FLAG...] [PART...]
 //
-// Parts: corosync-3 and corosync-16 (nodes; 3 to 4 minutes each), pacemaker-10 and
-// pacemaker-200 (resources on three nodes; about 8 minutes each). The default is all of them.
+// Each part is a cluster of its own, and all parts run at once. The default is all of them.
 //
-//   --length N          Makes each phase N times as long.
-//   --smoke             Runs five times as fast, which gives no meaningful figures.
-//   --runtimes NODE[:CHECKOUT]...
-//                       Instead, compares Node.js programs or built checkouts (5 to 6 minutes).
+//   corosync-3, corosync-16          3 or 16 nodes without Pacemaker (10 minutes).
+//   idle-10, idle-200                Pacemaker with 10 or 200 resources on three nodes. After ten
+//                                    minutes, a node crashes and returns (20 minutes).
+//   score-10, score-200              The same, with a new promotion score every ten seconds.
+//
+//   --smoke                          Runs five times as fast, which gives no meaningful figures.
+//   --runtimes NODE[:CHECKOUT]...    Instead, compares Node.js programs or built checkouts
+//                                    (5 to 6 minutes).
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { type ClusterSize, measureCluster } from './cost/cluster.ts';
+import { prepareLatestRelease } from './cost/contenders.ts';
+import { measureCorosyncCluster } from './cost/corosync-cluster.ts';
+import { measurePacemakerCluster } from './cost/pacemaker-cluster.ts';
 import { compareRuntimes } from './cost/runtimes.ts';
 import { describeOrigin, runPart } from './report.ts';
 import { SCRAPE_INTERVAL_MS } from './scraping.ts';
 
-const PARTS = new Map<string, ClusterSize>([
-  ['corosync-3', { nodes: 3, resources: 0 }],
-  ['corosync-16', { nodes: 16, resources: 0 }],
-  ['pacemaker-10', { nodes: 3, resources: 10 }],
-  ['pacemaker-200', { nodes: 3, resources: 200 }],
-]);
+/** The parts start this many scrape intervals apart, because a start needs most of the machine. */
+const INTERVALS_BETWEEN_STARTS = 3;
 
 const { values, positionals } = parseArgs({
-  options: {
-    length: { type: 'string', default: '1' },
-    smoke: { type: 'boolean' },
-    runtimes: { type: 'boolean' },
-  },
+  options: { smoke: { type: 'boolean' }, runtimes: { type: 'boolean' } },
   allowPositionals: true,
 });
-if (!/^[1-9]\d*$/.test(values.length))
-  throw new Error('--length must be a positive integer');
-const timing = {
-  intervalMs: SCRAPE_INTERVAL_MS / (values.smoke ? 5 : 1),
-  length: Number(values.length),
-};
+const intervalMs = SCRAPE_INTERVAL_MS / (values.smoke ? 5 : 1);
+
+/** The longest parts come first. */
+const parts = new Map<string, () => Promise<string[]>>([
+  ['score-200', () => measurePacemakerCluster(200, 'changing score', intervalMs)],
+  ['idle-200', () => measurePacemakerCluster(200, 'idle', intervalMs)],
+  ['score-10', () => measurePacemakerCluster(10, 'changing score', intervalMs)],
+  ['idle-10', () => measurePacemakerCluster(10, 'idle', intervalMs)],
+  ['corosync-16', () => measureCorosyncCluster(16, intervalMs)],
+  ['corosync-3', () => measureCorosyncCluster(3, intervalMs)],
+]);
+
+async function measureParts(names: readonly string[]): Promise<void> {
+  if (!names.every((name) => parts.has(name)))
+    throw new Error(`The parts are ${[...parts.keys()].join(', ')}`);
+  // The build blocks this process, which must not happen during a measurement.
+  prepareLatestRelease();
+  const selected = [...parts].filter(
+    ([name]) => names.length === 0 || names.includes(name),
+  );
+  await Promise.all(
+    selected.map(async ([name, measure], index) => {
+      await sleep(index * INTERVALS_BETWEEN_STARTS * intervalMs);
+      await runPart(name, measure);
+    }),
+  );
+}
 
 console.log(describeOrigin());
 if (values.runtimes)
-  await runPart('runtimes', () => compareRuntimes(positionals, timing));
-else {
-  if (!positionals.every((name) => PARTS.has(name)))
-    throw new Error(`The parts are ${[...PARTS.keys()].join(', ')}`);
-  for (const [name, size] of PARTS)
-    if (positionals.length === 0 || positionals.includes(name))
-      await runPart(name, () => measureCluster(size, timing));
-}
+  await runPart('runtimes', () => compareRuntimes(positionals, intervalMs));
+else await measureParts(positionals);

@@ -25,6 +25,20 @@ export function readTotalCpuMs(pids: readonly number[]): number {
   return totalMs;
 }
 
+/** Returns the PID of a running process, and then those of its descendants. */
+export function listProcessTree(pid: number | undefined): number[] {
+  if (pid === undefined) return [];
+  try {
+    const children = readdirSync(`/proc/${pid}/task`).flatMap(
+      (id) => readProcFile(`/proc/${pid}/task/${id}/children`).match(/\d+/g) ?? [],
+    );
+    return [pid, ...children.map(Number).flatMap(listProcessTree)];
+  } catch {
+    // The process has exited.
+    return [];
+  }
+}
+
 /** Returns the CPU time of the children that a process has waited for. */
 export function readExitedChildrenCpuMs(pid: number): number {
   const stat = readProcFile(`/proc/${pid}/stat`);

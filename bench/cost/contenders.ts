@@ -1,120 +1,91 @@
-import type { ChildProcess } from 'node:child_process';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from '../../test/lab/lab.ts';
-import { pollUntil } from '../../test/lab/processes.ts';
-import {
-  listPacemakerHelperPids,
-  startPacemakerHelper,
-} from '../../test/lab/services.ts';
-import { startExporters } from '../network/cluster.ts';
-import { EXPORTER_PORT, type PacedScrape, startScraping } from '../scraping.ts';
+import { buildRelease, type Release } from '../../test/lab/releases.ts';
+import { startPacemakerHelper } from '../../test/lab/services.ts';
+import { LATEST_RELEASE } from '../../test/support/releases.ts';
+import { EXPORTER_PORT } from '../scraping.ts';
+import type { ContenderDefinition, NodeProcesses } from './contender.ts';
 
 const SUBREAPER = fileURLToPath(new URL('subreaper.py', import.meta.url));
 const HA_CLUSTER_EXPORTER_PORT = 9664;
-/** V8 compiles the code during the first scrapes. */
-const WARM_UP_SCRAPES = 30;
+/** Runs a command that sees the directory `$0` as the output directory of the helpers. */
+const WITH_HELPER_DIRECTORY = `install --directory --owner=hacluster --group=nogroup "$0" /run/corosync-exporter &&
+  mount --bind "$0" /run/corosync-exporter && exec "$@"`;
 
-/** One kind of exporter, which runs on every node and is being scraped. */
-export interface Contender {
-  /** All scrapes so far. */
-  readonly scrapes: readonly PacedScrape[];
-  getExporterPid(nodeid: number): number;
-  listHelperPids(nodeid: number): number[];
-  /** The process that collects the CPU time of each crm_mon that the helper ends. */
-  getSubreaperPid?(nodeid: number): number | undefined;
-  /** Ends the scraping and the exporters. */
-  stop(): void;
+/**
+ * Builds the latest release with CPG groups of its own. Otherwise, it and the working tree would
+ * take each other for a second exporter on the same node.
+ */
+export function prepareLatestRelease(): void {
+  const file = join(dirname(buildRelease(LATEST_RELEASE).exporter), 'model/peers.js');
+  const original = readFileSync(file, 'utf8');
+  const renamed = original.replaceAll("_CPG_GROUP = '", '$&released-');
+  if (renamed === original) throw new Error(`${file} names no CPG group`);
+  writeFileSync(file, renamed);
 }
 
-/** Starts the exporter of this checkout with a state directory, and its helper. */
-export async function startOwnExporter(
+/** Defines this exporter and its helper, with a port and directories for that release only. */
+export function defineOwnExporter(
   lab: Lab,
+  release: Release,
   hasPacemaker: boolean,
-  intervalMs: number,
-): Promise<Contender> {
-  const subreapers = await Promise.all(
-    (hasPacemaker ? lab.nodes : []).map(({ nodeid }) =>
-      startPacemakerHelper(lab, nodeid, ['python3', SUBREAPER]),
-    ),
-  );
-  const exporters = await startExporters(lab, 'current');
-  if (hasPacemaker) await waitForSample(lab, EXPORTER_PORT, 'pacemaker_failover_ready');
-  const urls = Array(WARM_UP_SCRAPES).fill(`localhost:${EXPORTER_PORT}/metrics`);
-  for (const { nodeid } of lab.nodes)
-    await lab.exec(nodeid, 'curl', ['-s', '--compressed', ...urls]);
-  const processes = exporters.map((exporter) => exporter.process);
+): ContenderDefinition {
+  const { exporter, pacemakerHelper } = buildRelease(release);
+  const isCurrent = release === 'current';
+  const port = isCurrent ? EXPORTER_PORT : EXPORTER_PORT + 1;
+  const shellArgs = ['-c', WITH_HELPER_DIRECTORY, `/run/${release}`];
+  const helperPrefix = ['sh', ...shellArgs, 'python3', SUBREAPER];
   return {
-    ...(await scrapeContinuously(lab, processes, EXPORTER_PORT, intervalMs)),
-    getSubreaperPid: (nodeid) => subreapers[nodeid - 1]?.pid,
-    listHelperPids: (nodeid) =>
-      hasPacemaker ? listPacemakerHelperPids(lab, nodeid) : [],
+    name: isCurrent ? 'corosync-exporter' : `release ${release}`,
+    port,
+    readySample: hasPacemaker ? 'pacemaker_failover_ready' : 'corosync_up 1',
+    // V8 compiles the code during the first scrapes.
+    warmUpScrapes: 30,
+    async start(nodeid): Promise<NodeProcesses> {
+      const stateDirectory = join(lab.node(nodeid).stateDir, release);
+      mkdirSync(stateDirectory, { recursive: true });
+      const command = [exporter, `--web.listen-address=:${port}`];
+      return {
+        subreaper: hasPacemaker
+          ? await startPacemakerHelper(lab, nodeid, helperPrefix, pacemakerHelper)
+          : undefined,
+        exporter: lab.spawn(nodeid, 'sh', [...shellArgs, ...command], {
+          stdio: 'ignore',
+          // The environment of a service. NODE_EXTRA_CA_CERTS, for example, would cost memory.
+          env: { PATH: process.env.PATH, STATE_DIRECTORY: stateDirectory },
+        }),
+      };
+    },
+    readPredictionTime: (nodeid) =>
+      statSync(join(lab.node(nodeid).runDir, release, 'losses.xml'), {
+        throwIfNoEntry: false,
+      })?.mtimeMs,
   };
 }
 
-/** Starts ClusterLabs' ha_cluster_exporter. */
-export async function startHaClusterExporter(
+/** Defines ClusterLabs' ha_cluster_exporter. */
+export function defineHaClusterExporter(
   lab: Lab,
   hasPacemaker: boolean,
-  intervalMs: number,
-): Promise<Contender> {
-  const port = HA_CLUSTER_EXPORTER_PORT;
+): ContenderDefinition {
   const flags = [
-    `--web.listen-address=:${port}`,
+    `--web.listen-address=:${HA_CLUSTER_EXPORTER_PORT}`,
     // Imitates a machine on which these are not installed.
     '--sbd-path=/nonexistent',
     '--drbdsetup-path=/nonexistent',
     ...(hasPacemaker ? [] : ['--crm-mon-path=/nonexistent']),
   ];
-  const processes = lab.nodes.map(({ nodeid }) =>
-    lab.spawn(nodeid, 'ha_cluster_exporter', flags, { stdio: 'ignore' }),
-  );
-  await waitForSample(lab, port, 'ha_cluster_corosync_quorate 1');
-  if (hasPacemaker) await waitForSample(lab, port, 'ha_cluster_pacemaker_resources');
-  return scrapeContinuously(lab, processes, port, intervalMs);
-}
-
-/** Starts to scrape running exporters. `processes` is in the order of the nodes. */
-export async function scrapeContinuously(
-  lab: Lab,
-  processes: readonly ChildProcess[],
-  port: number,
-  intervalMs: number,
-): Promise<Contender> {
-  const scraping = new AbortController();
-  const scrapes: PacedScrape[] = [];
-  startScraping(lab, {
-    port,
-    intervalMs,
-    signal: scraping.signal,
-    onScrape: (scrape) => scrapes.push(scrape),
-  });
-  if (!(await pollUntil(() => scrapes.length > 0, 60_000)))
-    throw new Error('The scraper did not start');
-  // The phases then begin and end between two scrapes.
-  await sleep(intervalMs / lab.nodes.length / 4);
   return {
-    scrapes,
-    getExporterPid: (nodeid) => processes[nodeid - 1]?.pid as number,
-    listHelperPids: () => [],
-    stop() {
-      scraping.abort();
-      for (const each of processes) each.kill();
-    },
+    name: 'ha_cluster_exporter',
+    port: HA_CLUSTER_EXPORTER_PORT,
+    readySample: hasPacemaker
+      ? 'ha_cluster_pacemaker_resources'
+      : 'ha_cluster_corosync_quorate 1',
+    warmUpScrapes: 1,
+    start: async (nodeid) => ({
+      exporter: lab.spawn(nodeid, 'ha_cluster_exporter', flags, { stdio: 'ignore' }),
+    }),
   };
-}
-
-/** Waits until the exporter on every node serves a sample. Throws on timeout. */
-export async function waitForSample(
-  lab: Lab,
-  port: number,
-  sample: string,
-): Promise<void> {
-  const args = ['-s', '--max-time', '10', `localhost:${port}/metrics`];
-  for (const { nodeid, name } of lab.nodes) {
-    const isServed = async (): Promise<boolean> =>
-      (await lab.exec(nodeid, 'curl', args)).stdout.includes(`\n${sample}`);
-    if (!(await pollUntil(isServed, 300_000, 1_000)))
-      throw new Error(`Port ${port} of ${name} does not serve ${sample}`);
-  }
 }

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lab } from '../../test/lab/lab.ts';
 import { Pacemaker } from '../../test/lab/pacemaker.ts';
 import { pollUntil } from '../../test/lab/processes.ts';
-import { addRunningResources } from './many-resources.ts';
+import { addRunningResources, renderMonitor } from './many-resources.ts';
 
-const renderPrimitive = (id: string, type = 'Dummy'): string =>
-  `<primitive id="${id}" class="ocf" provider="pacemaker" type="${type}"/>`;
+const renderPrimitive = (id: string): string =>
+  `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${renderMonitor(id, 10)}</primitive>`;
 
 const RESOURCES_IN_CIB = 10;
 // All nodes share one machine, whose load must not make Pacemaker throttle itself.
@@ -19,14 +19,17 @@ const CIB = `<cib validate-with="pacemaker-3.7" admin_epoch="1" epoch="1" num_up
 <resources>
   <primitive id="fence" class="stonith" type="fence_legacy"><instance_attributes id="fence-options">
     <nvpair id="hosts" name="pcmk_host_list" value="node1 node2 node3"/>
-  </instance_attributes></primitive>
+  </instance_attributes>${renderMonitor('fence', 60)}</primitive>
   <clone id="db-clone">
     <meta_attributes id="db-options"><nvpair id="promotable" name="promotable" value="true"/></meta_attributes>
-    ${renderPrimitive('db', 'Stateful')}
+    <primitive id="db" class="ocf" provider="pacemaker" type="Stateful"><operations>
+      <op id="db-primary" name="monitor" role="Promoted" interval="9s" timeout="120s"/>
+      <op id="db-replica" name="monitor" role="Unpromoted" interval="10s" timeout="120s"/>
+    </operations></primitive>
   </clone>
   <clone id="ping-clone">${renderPrimitive('ping')}</clone>
-  <group id="web">${['fs', 'vip', 'app', 'proxy'].map((id) => renderPrimitive(id)).join('')}</group>
-  ${['mail', 'dns', 'backup'].map((id) => renderPrimitive(id)).join('')}
+  <group id="web">${['fs', 'vip', 'app', 'proxy'].map(renderPrimitive).join('')}</group>
+  ${['mail', 'dns', 'backup'].map(renderPrimitive).join('')}
 </resources>
 <constraints>
   <rsc_location id="primary" rsc="db-clone" role="Promoted" node="node1" score="100"/>
@@ -50,34 +53,30 @@ export async function startPacemaker(
   return pacemakers;
 }
 
-async function waitUntilIdle(lab: Lab): Promise<void> {
+/** Waits until the database has replicas on exactly these nodes, and Pacemaker has nothing to do. */
+export async function waitUntilIdle(
+  lab: Lab,
+  replicas: readonly string[] = ['node2', 'node3'],
+): Promise<void> {
   const isIdle = async (): Promise<boolean> =>
-    (await readStatus(lab)).includes('Unpromoted: [ node2 node3 ]') &&
+    (await readStatus(lab)).includes(`Unpromoted: [ ${replicas.join(' ')} ]`) &&
     (await lab.exec(1, 'crm_resource', ['--wait', '--timeout=60'])).code === 0;
-  if (!(await pollUntil(isIdle, 300_000, 1_000)))
-    throw new Error(`Pacemaker did not start the resources:\n${await readStatus(lab)}`);
+  if (!(await pollUntil(isIdle, 600_000, 2_000)))
+    throw new Error(`Pacemaker did not become idle:\n${await readStatus(lab)}`);
 }
 
-/** Runs a task while the promotion score of a replica changes, as it does with replication lag. */
-export async function withChangingScore<Result>(
+/** Keeps changing the promotion score of a replica, as an agent does with replication lag. */
+export function startChangingScore(
   lab: Lab,
+  nodeid: number,
   periodMs: number,
-  task: () => Promise<Result>,
-): Promise<Result> {
+): Disposable {
   let count = 0;
-  const change = (): void => {
-    timer = setTimeout(change, periodMs);
+  return setInterval(() => {
     // The agent gives the primary a score of 10, and a replica 5.
     const score = 6 + (count++ % 3);
-    void lab.exec(2, 'attrd_updater', ['--name=master-db', `--update=${score}`]);
-  };
-  // The offset keeps the changes away from the start and the end of the task.
-  let timer = setTimeout(change, periodMs / 4);
-  try {
-    return await task();
-  } finally {
-    clearTimeout(timer);
-  }
+    void lab.exec(nodeid, 'attrd_updater', ['--name=master-db', `--update=${score}`]);
+  }, periodMs);
 }
 
 /** Returns a replica that is not the DC, so that no run includes an election. */

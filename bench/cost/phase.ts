@@ -1,87 +1,102 @@
+import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CorosyncNode } from '../../test/lab/corosync-node.ts';
-import { listNamespaceProcesses } from '../../test/lab/network.ts';
-import { readProcessStat, readResidentMemoryKib } from '../../test/lab/processes.ts';
-import { readSentBytes } from '../../test/lab/traffic.ts';
-import { readThreadCpuMs, readTotalCpuMs, sum } from '../cpu-time.ts';
+import { readResidentMemoryKib } from '../../test/lab/processes.ts';
+import { readTotalCpuMs, sum } from '../cpu-time.ts';
 import type { PacedScrape } from '../scraping.ts';
-import type { Contender } from './contenders.ts';
+import type { Contender } from './contender.ts';
 
-/** What an average node has used in an average scrape interval. */
+/** A scrape can time out while other programs overload the machine. It costs the same CPU time. */
+const MAX_FAILED_SHARE = 0.2;
+
+/** What one kind of exporter has used on an average node, in an average scrape interval. */
 export interface Phase {
+  /** The name of the exporter. */
+  readonly name: string;
+  readonly intervals: number;
   /** With all threads, and the commands that the exporter has run. */
   readonly exporterCpuMs: number;
   /** With crm_mon, and the commands that the helper has run. */
   readonly helperCpuMs: number;
-  /** The main threads of Corosync and Pacemaker's daemons, which serve the clients. */
-  readonly daemonCpuMs: number;
-  /** How much the daemons' CPU time differed between the intervals. */
-  readonly daemonRangeMs: number;
-  readonly sentBytes: number;
   /** The resident memory at the end, on the node that has the most. */
   readonly exporterMemoryMb: number;
   readonly helperMemoryMb: number;
+  /** In how many intervals the helper of an average node has published a prediction. */
+  readonly predictionCount: number;
+  /** The machine's load average of one minute, at the end of each interval. */
+  readonly loads: readonly number[];
   readonly scrapes: readonly PacedScrape[];
 }
 
-/** Measures nodes for a number of scrape intervals. Throws if a scrape fails. */
+/** Returns the CPU time of the exporter and its helper in an average scrape interval. */
+export const getCpuMs = (phase: Phase): number =>
+  phase.exporterCpuMs + phase.helperCpuMs;
+
+export const countFailedScrapes = (scrapes: readonly PacedScrape[]): number =>
+  scrapes.filter(({ body }) => body === undefined).length;
+
+/**
+ * Measures an exporter on nodes for a number of scrape intervals, or until the end of the interval
+ * in which a task ends. Throws if that task fails, or many scrapes do.
+ */
 export async function measurePhase(
   nodes: readonly CorosyncNode[],
-  contender: Contender | undefined,
-  intervals: number,
+  contender: Contender,
+  duration: number | Promise<unknown>,
   intervalMs: number,
 ): Promise<Phase> {
-  const listExporter = ({ nodeid }: CorosyncNode): number[] =>
-    contender ? [contender.getExporterPid(nodeid)] : [];
-  const listHelpers = ({ nodeid }: CorosyncNode): number[] =>
-    contender?.listHelperPids(nodeid) ?? [];
-  const subreapers = nodes.flatMap(
-    ({ nodeid }) => contender?.getSubreaperPid?.(nodeid) ?? [],
-  );
-  const readTotals = () => ({
-    exporter: readTotalCpuMs(nodes.flatMap(listExporter)),
-    helper: readTotalCpuMs([...nodes.flatMap(listHelpers), ...subreapers]),
-    bytes: readSentBytes({ nodes }),
-  });
-  const daemonPids = nodes.flatMap(listDaemonPids);
-  const readDaemonCpuMs = (): number =>
-    sum(daemonPids.map((pid) => readThreadCpuMs(pid, pid)));
+  const ids = nodes.map(({ nodeid }) => nodeid);
+  const { name, readPredictionTime } = contender.definition;
+  const listExporters = (): number[][] =>
+    ids.map((id) => contender.listExporterPids(id));
+  const listHelpers = (): number[][] => ids.map((id) => contender.listHelperPids(id));
+  const readPredictionTimes = (): (number | undefined)[] =>
+    ids.map((id) => readPredictionTime?.(id));
 
   const start = performance.now();
-  const earlierScrapeCount = contender?.scrapes.length;
-  const before = readTotals();
-  const daemonSamplesMs: number[] = [];
-  for (let i = 1; i <= intervals; i += 1) {
-    const daemonsBefore = readDaemonCpuMs();
-    await sleep(start + i * intervalMs - performance.now());
-    daemonSamplesMs.push((readDaemonCpuMs() - daemonsBefore) / nodes.length);
+  const earlierScrapeCount = contender.scrapes.length;
+  const exporterBeforeMs = readTotalCpuMs(listExporters().flat());
+  const helperBeforeMs = readTotalCpuMs(listHelpers().flat());
+  const loads: number[] = [];
+  let predictionCount = 0;
+  let intervals = 0;
+  let hasTaskEnded = false;
+  if (typeof duration !== 'number')
+    void Promise.allSettled([duration]).then(() => (hasTaskEnded = true));
+  while (intervals !== duration && !hasTaskEnded) {
+    intervals += 1;
+    const before = readPredictionTimes();
+    await sleep(start + intervals * intervalMs - performance.now());
+    predictionCount += readPredictionTimes().filter(
+      (time, n) => time !== before[n],
+    ).length;
+    loads.push(loadavg()[0] ?? Number.NaN);
   }
-  const after = readTotals();
+  await duration;
 
-  const scrapes = (contender?.scrapes.slice(earlierScrapeCount) ?? []).filter(
-    ({ host }) => nodes.some(({ name }) => name === host),
-  );
-  if (scrapes.some(({ body }) => body === undefined))
-    throw new Error('A scrape failed');
-  const average = (key: keyof typeof before): number =>
-    (after[key] - before[key]) / nodes.length / intervals;
+  const scrapes = contender.scrapes
+    .slice(earlierScrapeCount)
+    .filter(({ host }) => nodes.some((node) => node.name === host));
+  if (countFailedScrapes(scrapes) > MAX_FAILED_SHARE * scrapes.length)
+    throw new Error(`Too many scrapes of ${name} failed`);
+  const averageSince = (beforeMs: number, pids: readonly number[][]): number =>
+    (readTotalCpuMs(pids.flat()) - beforeMs) / nodes.length / intervals;
+  const [exporters, helpers] = [listExporters(), listHelpers()];
   return {
-    exporterCpuMs: average('exporter'),
-    helperCpuMs: average('helper'),
-    daemonCpuMs: sum(daemonSamplesMs) / intervals,
-    daemonRangeMs: Math.max(...daemonSamplesMs) - Math.min(...daemonSamplesMs),
-    sentBytes: average('bytes'),
-    exporterMemoryMb: Math.max(...nodes.map(listExporter).map(readMemoryMb)),
-    helperMemoryMb: Math.max(...nodes.map(listHelpers).map(readMemoryMb)),
+    name,
+    intervals,
+    exporterCpuMs: averageSince(exporterBeforeMs, exporters),
+    helperCpuMs: averageSince(helperBeforeMs, helpers),
+    // A command of the exporter and the subreaper are no lasting part of either.
+    exporterMemoryMb: Math.max(
+      ...exporters.map((pids) => readMemoryMb(pids.slice(0, 1))),
+    ),
+    helperMemoryMb: Math.max(...helpers.map((pids) => readMemoryMb(pids.slice(1)))),
+    predictionCount: predictionCount / nodes.length,
+    loads,
     scrapes,
   };
 }
-
-/** The kernel shortens command names to 15 characters. pacemaker-status is our helper. */
-const listDaemonPids = ({ namespace }: CorosyncNode): number[] =>
-  listNamespaceProcesses(namespace).filter((pid) =>
-    /^(corosync$|pacemaker(?!-statu))/.test(readProcessStat(pid)?.command ?? ''),
-  );
 
 const readMemoryMb = (pids: readonly number[]): number =>
   (sum(pids.map((pid) => readResidentMemoryKib(pid) || 0)) * 1024) / 1e6;

@@ -6,8 +6,7 @@ import { readProcessCpuMs } from '../cpu-time.ts';
 import { runScraper } from '../measure.ts';
 import { table } from '../report.ts';
 import { EXPORTER_PORT } from '../scraping.ts';
-import type { Timing } from './cluster.ts';
-import { scrapeContinuously, waitForSample } from './contenders.ts';
+import { Contender } from './contender.ts';
 import { measurePhase } from './phase.ts';
 
 /** V8 optimizes only code that has run often, so the scrapes of two hours come first. */
@@ -21,25 +20,32 @@ const MEASURED_INTERVALS = 12;
  */
 export async function compareRuntimes(
   runtimes: readonly string[],
-  { intervalMs, length }: Timing,
+  intervalMs: number,
 ): Promise<string[]> {
   if (runtimes.length < 2) throw new Error('--runtimes needs at least two arguments');
   const lab = await Lab.up({ nodes: runtimes.length, links: 2 });
   try {
-    const exporters = runtimes.map((each, i) => startExporter(lab, i + 1, each));
-    await waitForSample(lab, EXPORTER_PORT, 'corosync_up 1');
-    const warmUpCpuMs = await Promise.all(
-      exporters.map(({ pid }, i) => warmUp(lab, i + 1, pid as number, intervalMs)),
-    );
-    const contender = await scrapeContinuously(
+    const contender = await Contender.start(
       lab,
-      exporters,
-      EXPORTER_PORT,
+      {
+        name: 'corosync-exporter',
+        port: EXPORTER_PORT,
+        readySample: 'corosync_up 1',
+        warmUpScrapes: 1,
+        start: async (nodeid) => ({
+          exporter: startExporter(lab, nodeid, runtimes[nodeid - 1] ?? ''),
+        }),
+      },
       intervalMs,
+    );
+    const warmUpCpuMs = await Promise.all(
+      lab.nodes.map(({ nodeid }) =>
+        warmUp(lab, nodeid, Number(contender.listExporterPids(nodeid)[0]), intervalMs),
+      ),
     );
     const phases = await Promise.all(
       lab.nodes.map((node) =>
-        measurePhase([node], contender, length * MEASURED_INTERVALS, intervalMs),
+        measurePhase([node], contender, MEASURED_INTERVALS, intervalMs),
       ),
     );
     const header = [
