@@ -10,10 +10,10 @@ type Action = (config: ExporterConfig, commandLine: CommandLine) => Promise<void
 /** The implementation of each command. Each one imports only the modules that it needs. */
 export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = {
   async serve(config, { demo, configFile }) {
-    // The optimizing compilers would cost the daemon more than they save. In the first line of
-    // main.ts, these flags would make every command compile Node.js' own modules again.
+    // The daemon trades peak speed for less memory. In the first line of main.ts,
+    // these flags would make every command compile Node.js' own modules again.
     const { setFlagsFromString } = await import('node:v8');
-    setFlagsFromString('--no-opt --no-maglev');
+    setFlagsFromString('--no-opt --no-maglev --optimize-for-size');
     const { startExporterDaemon } = await import('./serve/serve.ts');
     await startExporterDaemon(config, demo, configFile);
   },
