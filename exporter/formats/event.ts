@@ -1,19 +1,29 @@
+// The format of an event. It is stored and sent as it is, so its rows only validate it.
+// docs/development/formats/history-file.md describes the keys.
+
 import type { AbsenceEvidence } from '../model/absence.ts';
 import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../model/corosync-unreachable.ts';
-import type { ClusterEvent } from '../model/event.ts';
+import type { ClusterEvent, RingTime } from '../model/event.ts';
+import type { Node } from '../model/node.ts';
+import { isString, isTimestampMs } from '../util/validate.ts';
 import {
-  type FieldValidators,
-  hasFields,
-  isBoolean,
-  isDurationMs,
-  isListOf,
-  isNumberList,
-  isString,
-  isStringList,
-  isTimestampMs,
+  BOOLEAN,
+  type Codec,
+  checked,
+  DURATION_MS,
+  INVALID,
+  listOf,
+  NUMBER,
+  NUMBERS,
+  oneOf,
   optional,
-  type Validator,
-} from '../util/validate.ts';
+  type RowsWithoutKeys,
+  recordOf,
+  STRING,
+  STRINGS,
+  TIMESTAMP_MS,
+  unchangedObjectOf,
+} from './codec.ts';
 
 /** An event of one kind, without the fields that all events have. */
 type OwnFields<Kind, Event = ClusterEvent> = Event extends {
@@ -24,160 +34,165 @@ type OwnFields<Kind, Event = ClusterEvent> = Event extends {
     : never
   : never;
 
-const isNode: Validator = (value) =>
-  hasFields(value, { id: Number.isFinite, name: isString });
-const isNodeList = isListOf(isNode);
+const NODE_ROWS: RowsWithoutKeys<Node> = { id: NUMBER, name: STRING };
+const NODE = unchangedObjectOf<Node>(NODE_ROWS);
+const NODES = listOf(NODE);
 
-const isOneOf = (...values: readonly unknown[]): Validator =>
-  optional((value) => values.includes(value));
+const EVIDENCE = unchangedObjectOf<AbsenceEvidence>({
+  ownRecord: optional(oneOf('isolated', 'paused', 'corosyncExited', 'missing')),
+  equalPartition: optional(NODES),
+  failedLinks: optional(NUMBERS),
+  detectionMs: optional(DURATION_MS),
+  restartedAt: optional(TIMESTAMP_MS),
+  ranUntil: optional(TIMESTAMP_MS),
+  approvedUntil: optional(TIMESTAMP_MS),
+  mode: optional(oneOf('standby', 'maintenance')),
+  configuration: optional(oneOf('configChanged', 'reloadRefused')),
+  journalBootId: optional(STRING),
+  fencedBy: optional(STRING),
+  failedStop: optional(STRING),
+  failedResource: optional(STRING),
+  requestedOn: optional(STRING),
+  wasWatchdogDue: optional(BOOLEAN),
+  wasShutdownRequested: optional(BOOLEAN),
+  wasUnseen: optional(BOOLEAN),
+  wasClusterStopped: optional(BOOLEAN),
+  wasFencedLater: optional(BOOLEAN),
+  wasTerminateSet: optional(BOOLEAN),
+  wasRequestedByLibrary: optional(BOOLEAN),
+  hasFencerRestarted: optional(BOOLEAN),
+});
 
-const EVIDENCE_FIELDS: FieldValidators<AbsenceEvidence> = {
-  ownRecord: isOneOf('isolated', 'paused', 'corosyncExited', 'missing'),
-  equalPartition: optional(isNodeList),
-  failedLinks: optional(isNumberList),
-  detectionMs: optional(isDurationMs),
-  restartedAt: optional(isTimestampMs),
-  ranUntil: optional(isTimestampMs),
-  approvedUntil: optional(isTimestampMs),
-  mode: isOneOf('standby', 'maintenance'),
-  configuration: isOneOf('configChanged', 'reloadRefused'),
-  journalBootId: optional(isString),
-  fencedBy: optional(isString),
-  failedStop: optional(isString),
-  failedResource: optional(isString),
-  requestedOn: optional(isString),
-  wasWatchdogDue: optional(isBoolean),
-  wasShutdownRequested: optional(isBoolean),
-  wasUnseen: optional(isBoolean),
-  wasClusterStopped: optional(isBoolean),
-  wasFencedLater: optional(isBoolean),
-  wasTerminateSet: optional(isBoolean),
-  wasRequestedByLibrary: optional(isBoolean),
-  hasFencerRestarted: optional(isBoolean),
-};
-const COMMON_FIELDS: FieldValidators<Omit<ClusterEvent, 'kind'>> = {
-  time: isTimestampMs,
-  id: optional(isString),
-  clock: optional(isString),
+const COMMON_ROWS: RowsWithoutKeys<Omit<ClusterEvent, 'kind'>> = {
+  time: TIMESTAMP_MS,
+  id: optional(STRING),
+  clock: optional(STRING),
   from: optional(
-    (value) => isNode(value) && hasFields(value, { time: optional(isTimestampMs) }),
+    unchangedObjectOf<Node & { readonly time: number }>({
+      ...NODE_ROWS,
+      time: checked((json) => json === undefined || isTimestampMs(json)),
+    }),
   ),
-  ring: optional(Number.isFinite),
-  isLate: optional(isBoolean),
-  foundBy: optional(isString),
-  clockEndedAt: optional(isTimestampMs),
-  seen: optional((value) =>
-    hasFields(value, { ring: isString, afterMs: isDurationMs }),
-  ),
-  evidence: optional((value) => hasFields(value, EVIDENCE_FIELDS)),
-};
-/** Code that handles any event reads these fields wherever they are present. */
-const SHARED_FIELDS: Readonly<Record<string, Validator>> = {
-  until: optional(isTimestampMs),
-  resource: optional(isString),
-  resources: optional(isStringList),
-};
-const RESOURCE_FIELDS = {
-  resource: isString,
-  node: isString,
-  call: optional(Number.isFinite),
-  service: optional(isString),
-};
-const FENCING_FIELDS = {
-  by: isString,
-  node: isString,
-  requestedOn: optional(isString),
-  wasTerminateSet: optional(isBoolean),
-  wasRequestedByLibrary: optional(isBoolean),
+  ring: optional(NUMBER),
+  isLate: optional(BOOLEAN),
+  foundBy: optional(STRING),
+  clockEndedAt: optional(TIMESTAMP_MS),
+  seen: optional(unchangedObjectOf<RingTime>({ ring: STRING, afterMs: DURATION_MS })),
+  evidence: optional(EVIDENCE),
 };
 
-const FIELDS_BY_KIND: {
-  readonly [Kind in ClusterEvent['kind']]: FieldValidators<
+/** Code that handles any event reads these fields wherever they are present. */
+const SHARED_ROWS = {
+  until: optional(TIMESTAMP_MS),
+  resource: optional(STRING),
+  resources: optional(STRINGS),
+};
+
+const RESOURCE_ROWS = {
+  resource: STRING,
+  node: STRING,
+  call: optional(NUMBER),
+  service: optional(STRING),
+};
+const FENCING_ROWS = {
+  by: STRING,
+  node: STRING,
+  requestedOn: optional(STRING),
+  wasTerminateSet: optional(BOOLEAN),
+  wasRequestedByLibrary: optional(BOOLEAN),
+};
+
+const ROWS_BY_KIND: {
+  readonly [Kind in ClusterEvent['kind']]: RowsWithoutKeys<
     Omit<OwnFields<Kind>, 'until' | 'resources'>
   >;
 } = {
   up: {},
   down: {
-    problem: (value) =>
-      typeof value === 'string' &&
-      value !== 'notReady' &&
-      Object.hasOwn(COROSYNC_UNREACHABLE_DESCRIPTIONS, value),
+    problem: checked(
+      (json) =>
+        typeof json === 'string' &&
+        json !== 'notReady' &&
+        Object.hasOwn(COROSYNC_UNREACHABLE_DESCRIPTIONS, json),
+    ),
   },
-  quorum: { quorate: isBoolean },
+  quorum: { quorate: BOOLEAN },
   membership: {
-    joined: isNodeList,
-    left: isNodeList,
-    goodbye: isOneOf('corosync', 'exporter'),
+    joined: NODES,
+    left: NODES,
+    goodbye: optional(oneOf('corosync', 'exporter')),
   },
   loss: {
-    node: isNode,
-    died: optional(isBoolean),
-    pressure: optional(
-      (value) => value instanceof Object && isNumberList(Object.values(value)),
-    ),
-    noticed: optional(isTimestampMs),
+    node: NODE,
+    died: optional(BOOLEAN),
+    pressure: optional(recordOf(NUMBER)),
+    noticed: optional(TIMESTAMP_MS),
   },
   links: {
-    node: isNode,
-    others: isNodeList,
-    numbers: isNumberList,
-    connected: isBoolean,
+    node: NODE,
+    others: NODES,
+    numbers: NUMBERS,
+    connected: BOOLEAN,
   },
-  device: { votes: isBoolean },
-  pause: { seconds: Number.isFinite },
+  device: { votes: BOOLEAN },
+  pause: { seconds: NUMBER },
   failed: {
-    ...RESOURCE_FIELDS,
-    reason: isString,
-    task: optional(isString),
-    causesFencing: optional(isBoolean),
-    durationMs: optional(isDurationMs),
+    ...RESOURCE_ROWS,
+    reason: STRING,
+    task: optional(STRING),
+    causesFencing: optional(BOOLEAN),
+    durationMs: optional(DURATION_MS),
   },
-  duplicate: { ...RESOURCE_FIELDS, other: isString },
-  started: RESOURCE_FIELDS,
-  promoted: RESOURCE_FIELDS,
-  demoted: RESOURCE_FIELDS,
-  stopped: RESOURCE_FIELDS,
-  unavailable: RESOURCE_FIELDS,
-  available: RESOURCE_FIELDS,
+  duplicate: { ...RESOURCE_ROWS, other: STRING },
+  started: RESOURCE_ROWS,
+  promoted: RESOURCE_ROWS,
+  demoted: RESOURCE_ROWS,
+  stopped: RESOURCE_ROWS,
+  unavailable: RESOURCE_ROWS,
+  available: RESOURCE_ROWS,
   operator: {
-    action: isString,
-    node: optional(isString),
-    value: optional(Number.isFinite),
+    // A later version may add actions.
+    action: checked(isString),
+    node: optional(STRING),
+    value: optional(NUMBER),
   },
-  fenced: FENCING_FIELDS,
-  fencingFailed: FENCING_FIELDS,
+  fenced: FENCING_ROWS,
+  fencingFailed: FENCING_ROWS,
   note: {
-    node: optional(isString),
-    text: isString,
-    importance: Number.isFinite,
-    detail: optional(isString),
-    ends: optional(isString),
+    // A note without a node is accepted, so that no stored one is lost.
+    node: checked((json) => json === undefined || isString(json)),
+    text: STRING,
+    importance: NUMBER,
+    detail: optional(STRING),
+    ends: optional(STRING),
   },
   alert: {
-    check: isString,
-    key: isString,
-    severity: (value) => value === 'critical' || value === 'warning',
-    summary: isString,
-    cause: optional(isString),
-    durationMs: optional(isDurationMs),
+    check: STRING,
+    key: STRING,
+    severity: oneOf('critical', 'warning'),
+    summary: STRING,
+    cause: optional(STRING),
+    durationMs: optional(DURATION_MS),
   },
-  evicted: { resourceId: optional(isString), isGeneral: optional(isBoolean) },
+  evicted: { resourceId: optional(STRING), isGeneral: optional(BOOLEAN) },
 };
+
+const CODECS_BY_KIND: ReadonlyMap<unknown, Codec<object>> = new Map(
+  Object.entries(ROWS_BY_KIND).map(([kind, rows]) => [
+    kind,
+    unchangedObjectOf<object>({ ...COMMON_ROWS, ...SHARED_ROWS, ...rows }),
+  ]),
+);
 
 /** Whether a value is the `kind` of an event that this version knows. */
 export const isKnownEventKind = (kind: unknown): kind is ClusterEvent['kind'] =>
-  typeof kind === 'string' && Object.hasOwn(FIELDS_BY_KIND, kind);
+  CODECS_BY_KIND.has(kind);
 
 /**
- * Whether a value from the history file or from a peer is a well-formed event of a kind
- * that this version knows. Later versions may add kinds and keys.
+ * An event in the history file or from a peer. It is valid only if this version knows its kind.
+ * Later versions may add kinds and keys.
  */
-export function isClusterEvent(value: unknown): value is ClusterEvent {
-  const { kind } = Object(value);
-  return (
-    isKnownEventKind(kind) &&
-    hasFields(value, COMMON_FIELDS) &&
-    hasFields(value, SHARED_FIELDS) &&
-    hasFields<object>(value, FIELDS_BY_KIND[kind])
-  );
-}
+export const EVENT: Codec<ClusterEvent> = checked(
+  (json) =>
+    (CODECS_BY_KIND.get(Object(json).kind)?.decode(json) ?? INVALID) !== INVALID,
+);

@@ -1,7 +1,8 @@
 // Reads what is specific to format 1 of the history file, written by versions 0.4 and 0.5.
 
 import type { MembershipRecord } from '../model/membership-record.ts';
-import { parseMembershipRecord } from './membership-record.ts';
+import { decodeIfValid } from './codec.ts';
+import { MEMBERSHIP_RECORD } from './membership-record.ts';
 
 /**
  * Converts the last heartbeat line of a history file in format 1, which has no membership
@@ -20,7 +21,7 @@ export function convertV1HeartbeatToMembershipRecord(
   if (lastBootId === bootId) return undefined;
   const { alive, node, resources, pressure } = findLast('alive');
   const nodeId = Object(node).id;
-  return parseMembershipRecord({
+  return decodeIfValid(MEMBERSHIP_RECORD, {
     ring: 0,
     former: nodeId,
     members: [nodeId],

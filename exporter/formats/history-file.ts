@@ -3,12 +3,10 @@
 import { type ClusterEvent, createGeneralEvictionNote } from '../model/event.ts';
 import type { MembershipRecord } from '../model/membership-record.ts';
 import { isTimestampMs, parseJsonObject } from '../util/validate.ts';
-import { isClusterEvent, isKnownEventKind } from './event.ts';
+import { decodeIfValid } from './codec.ts';
+import { EVENT, isKnownEventKind } from './event.ts';
 import { convertV1HeartbeatToMembershipRecord } from './history-file-1.ts';
-import {
-  parseMembershipRecord,
-  serializeMembershipRecord,
-} from './membership-record.ts';
+import { MEMBERSHIP_RECORD } from './membership-record.ts';
 
 /** The name of the history file in the exporter's state directory. */
 export const HISTORY_FILE_NAME = 'story';
@@ -57,9 +55,10 @@ export function parseHistoryFile(text: string, bootId: string): ParsedHistoryFil
   let damagedLineCount = 0;
   for (const [index, line] of lines.entries()) {
     const { kind, since, [RECORD_KEY]: serializedRecord } = line;
-    const record = parseMembershipRecord(serializedRecord);
+    const event = decodeIfValid(EVENT, line);
+    const record = decodeIfValid(MEMBERSHIP_RECORD, serializedRecord);
     const isCutShort = index > 0 && index === lines.length - 1;
-    if (isClusterEvent(line)) events.push(line);
+    if (event) events.push(event);
     else if (record) records.push(record);
     else if (
       isKnownEventKind(kind) ||
@@ -98,14 +97,15 @@ export function formatHistoryFile({
 }
 
 /** Returns the text to append to the history file for one event. */
-export const formatEventLine = (event: ClusterEvent): string => formatLine(event);
+export const formatEventLine = (event: ClusterEvent): string =>
+  formatLine(EVENT.encode(event));
 
 /** Returns the text to append to the history file for one membership record. */
 export const formatMembershipRecordLine = (record: MembershipRecord): string =>
-  formatLine({ [RECORD_KEY]: serializeMembershipRecord(record) });
+  formatLine({ [RECORD_KEY]: MEMBERSHIP_RECORD.encode(record) });
 
 /**
  * Formats a value as one JSON line of the history file. The newline comes first, so a line
  * that a power failure cut short cannot spoil the next.
  */
-const formatLine = (value: object): string => `\n${JSON.stringify(value)}`;
+const formatLine = (value: unknown): string => `\n${JSON.stringify(value)}`;

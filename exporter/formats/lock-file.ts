@@ -4,6 +4,7 @@ import { parseJsonObject } from '../util/validate.ts';
 import {
   type ActiveAndReleasedLockClaims,
   decodeLockGroupMessage,
+  encodeLockGroupMessage,
 } from './lock-messages.ts';
 
 /** A moment on the local node, measured without its wall clock. */
@@ -12,11 +13,14 @@ export interface BootIdAndUptime {
   readonly uptimeMs: number;
 }
 
-/** Encodes the state of the reboot lock for its file. */
-export const encodeLockFile = (
-  { claims, releasedIds }: ActiveAndReleasedLockClaims,
+/** Encodes the state of the reboot lock for its file: a handover message, with the time. */
+export function encodeLockFile(
+  state: ActiveAndReleasedLockClaims,
   now: BootIdAndUptime,
-): string => JSON.stringify({ ...now, claims, released: releasedIds });
+): string {
+  const handover = encodeLockGroupMessage({ kind: 'handover', ...state });
+  return JSON.stringify({ ...now, ...parseJsonObject(handover) });
+}
 
 /** Returns the saved state, without the time that has passed. Throws if the text is invalid. */
 export function decodeLockFile(

@@ -2,8 +2,22 @@
 // docs/development/formats/peer-messages.md describes them.
 
 import type { RebootVerdict } from '../model/reboot.ts';
-import { parseJsonObject } from '../util/validate.ts';
-import { decodeVerdict, toWireVerdict } from './reboot-verdict.ts';
+import { isString, parseJsonObject } from '../util/validate.ts';
+import {
+  type Codec,
+  type CodecsByKind,
+  decodeFirstValid,
+  encodeByKind,
+  INLINE,
+  INTEGER,
+  INVALID,
+  implied,
+  lenient,
+  lenientListOf,
+  objectOf,
+  STRING,
+} from './codec.ts';
+import { VERDICT } from './reboot-verdict.ts';
 
 /**
  * A claim on the reboot lock for one node, in the form in which exporters send it to
@@ -52,80 +66,77 @@ export type LockGroupMessage =
   /** Tells an exporter that has joined which claims are in force, and which were released. */
   | ({ readonly kind: 'handover' } & ActiveAndReleasedLockClaims);
 
+const CLAIM = objectOf<WireRebootLockClaim>({
+  requestId: STRING,
+  nodeId: INTEGER,
+  bootId: lenient(STRING),
+  remainingMs: INTEGER,
+});
+
+/** An approval has an empty text. */
+const REFUSAL: Codec<string | undefined> = {
+  encode: (refusal) => refusal ?? '',
+  decode: (json) => (json === '' ? undefined : STRING.decode(json)),
+};
+
+const TRUE_OR_MISSING: Codec<boolean | undefined> = {
+  encode: (value) => value || undefined,
+  decode: (json) => json === true || undefined,
+};
+
+const RELEASE_MARKER: Codec<'release'> = {
+  encode: () => true,
+  decode: (json) => (json === true ? 'release' : INVALID),
+};
+
+const MESSAGES: CodecsByKind<LockGroupMessage> = {
+  request: objectOf({
+    kind: implied('request'),
+    requestId: ['question', STRING],
+    nodeId: ['reboot', INTEGER],
+  }),
+  reply: objectOf({
+    kind: implied('reply'),
+    requestId: ['question', STRING],
+    refusal: ['reason', REFUSAL],
+    permanent: TRUE_OR_MISSING,
+  }),
+  release: objectOf({
+    requestId: ['question', STRING],
+    kind: ['over', RELEASE_MARKER],
+  }),
+  dryRun: objectOf({
+    kind: implied('dryRun'),
+    requestId: ['dryRun', STRING],
+    nodeId: INTEGER,
+  }),
+  verdict: objectOf({
+    kind: implied('verdict'),
+    requestId: ['verdict', STRING],
+    verdict: [INLINE, VERDICT],
+  }),
+  handover: objectOf({
+    kind: implied('handover'),
+    claims: lenientListOf(CLAIM),
+    releasedIds: ['released', lenientListOf(STRING)],
+  }),
+};
+
 /** Encodes a message for the CPG group of the reboot lock as JSON. */
-export function encodeLockGroupMessage(message: LockGroupMessage): string {
-  switch (message.kind) {
-    case 'request':
-      return JSON.stringify({ question: message.requestId, reboot: message.nodeId });
-    case 'reply':
-      return JSON.stringify({
-        question: message.requestId,
-        reason: message.refusal ?? '',
-        permanent: message.permanent || undefined,
-      });
-    case 'release':
-      return JSON.stringify({ question: message.requestId, over: true });
-    case 'dryRun':
-      return JSON.stringify({ dryRun: message.requestId, nodeId: message.nodeId });
-    case 'verdict':
-      return JSON.stringify({
-        verdict: message.requestId,
-        ...toWireVerdict(message.verdict),
-      });
-    case 'handover':
-      return JSON.stringify({ claims: message.claims, released: message.releasedIds });
-  }
-}
+export const encodeLockGroupMessage = (message: LockGroupMessage): string =>
+  JSON.stringify(encodeByKind(MESSAGES, message));
 
 /**
  * Decodes and validates a message from the CPG group of the reboot lock. Returns undefined
  * for any other text, since every process that Corosync admits can write to the group.
  */
 export function decodeLockGroupMessage(text: string): LockGroupMessage | undefined {
-  const fields = parseJsonObject(text);
-  if (isString(fields.question)) return decodeQuestion(fields.question, fields);
-  const { dryRun, nodeId, claims, released, verdict: requestId } = fields;
-  if (isString(requestId)) {
-    const verdict = decodeVerdict(fields);
-    return verdict && { kind: 'verdict', requestId, verdict };
-  }
-  if (isString(dryRun) && isInteger(nodeId))
-    return { kind: 'dryRun', requestId: dryRun, nodeId };
-  if (!Array.isArray(claims) || !Array.isArray(released)) return undefined;
-  return {
-    kind: 'handover',
-    claims: claims.flatMap((claim) => decodeClaim(claim) ?? []),
-    releasedIds: released.filter(isString),
-  };
-}
-
-const isString = (value: unknown): value is string => typeof value === 'string';
-const isInteger = (value: unknown): value is number => Number.isInteger(value);
-
-/** Decodes one of the three messages that have their request ID in the key `question`. */
-function decodeQuestion(
-  requestId: string,
-  { reboot, reason, permanent, over }: Readonly<Record<string, unknown>>,
-): LockGroupMessage | undefined {
-  if (isInteger(reboot)) return { kind: 'request', requestId, nodeId: reboot };
-  if (isString(reason))
-    return {
-      kind: 'reply',
-      requestId,
-      refusal: reason || undefined,
-      ...(permanent === true && { permanent }),
-    };
-  return over === true ? { kind: 'release', requestId } : undefined;
-}
-
-function decodeClaim(value: unknown): WireRebootLockClaim | undefined {
-  const { requestId, nodeId, remainingMs, bootId } = Object(value);
-  if (!isString(requestId) || !isInteger(nodeId) || !isInteger(remainingMs))
-    return undefined;
-  return {
-    requestId,
-    nodeId,
-    remainingMs,
-    bootId: isString(bootId) ? bootId : undefined,
-  };
+  const json = parseJsonObject(text);
+  const { request, reply, release, verdict, dryRun, handover } = MESSAGES;
+  const decodeAs = (
+    ...codecs: Pick<Codec<LockGroupMessage>, 'decode'>[]
+  ): LockGroupMessage | undefined => decodeFirstValid(codecs, json);
+  // No key names the kind. A malformed message must not pass for one of another kind.
+  if (isString(json.question)) return decodeAs(request, reply, release);
+  return isString(json.verdict) ? decodeAs(verdict) : decodeAs(dryRun, handover);
 }

@@ -2,72 +2,82 @@
 // docs/development/formats/peer-messages.md describes the keys.
 
 import {
+  type HarmfulReboot,
   type InterruptedService,
+  type RebootAnnouncement,
+  type RebootRefusal,
   type RebootVerdict,
   SERVICE_EFFECTS,
+  type UnprovenReboot,
 } from '../model/reboot.ts';
-import { isString, isStringList } from '../util/validate.ts';
+import {
+  type Codec,
+  checked,
+  decodeFirstValid,
+  INVALID,
+  implied,
+  lenient,
+  listOf,
+  objectOf,
+  oneOf,
+  optional,
+  type RowsWithoutKeys,
+  STRING,
+  STRINGS,
+  withDefault,
+} from './codec.ts';
 
-/** Converts a verdict to the keys with which it is sent. */
-export const toWireVerdict = (verdict: RebootVerdict): object => ({
-  ...verdict,
-  // Playbooks run the stop commands as root, so they never come from another node.
-  services: verdict.services?.map(({ name, effect, node }) => ({ name, effect, node })),
+// Playbooks run the stop commands as root, so they never come from another node.
+const SERVICE = objectOf<Omit<InterruptedService, 'stopCommand'>>({
+  name: STRING,
+  effect: oneOf(...SERVICE_EFFECTS),
+  node: optional(STRING),
 });
 
-/** Validates a received verdict. Undefined if any part of it is malformed. */
-export function decodeVerdict(
-  fields: Readonly<Record<string, unknown>>,
-): RebootVerdict | undefined {
-  const {
-    kind,
-    services = [],
-    assumptions = [],
-    notChecked = [],
-    notRejoining,
-    unmanagedGuests,
-    unmanagedGuestIds,
-  } = fields;
-  if (!Array.isArray(services) || !services.every(isService)) return undefined;
-  if (!isTexts(assumptions) || !isTexts(notChecked)) return undefined;
-  if (notRejoining !== undefined && !isTexts(notRejoining)) return undefined;
-  const announcement = {
-    services: services.map(({ name, effect, node }) => ({ name, effect, node })),
-    assumptions,
-    notChecked,
-    notRejoining,
-    unmanagedGuests: typeof unmanagedGuests === 'number' ? unmanagedGuests : undefined,
-    unmanagedGuestIds: isTexts(unmanagedGuestIds) ? unmanagedGuestIds : undefined,
+const ANNOUNCEMENT_ROWS: RowsWithoutKeys<RebootAnnouncement> = {
+  services: withDefault([], optional(listOf(SERVICE))),
+  assumptions: withDefault([], optional(STRINGS)),
+  notChecked: withDefault([], optional(STRINGS)),
+  notRejoining: optional(STRINGS),
+  unmanagedGuests: lenient(checked<number>((json) => typeof json === 'number')),
+  unmanagedGuestIds: lenient(STRINGS),
+};
+
+const REFUSAL_ROWS: RowsWithoutKeys<Omit<RebootRefusal, 'kind'> & RebootAnnouncement> =
+  {
+    ...ANNOUNCEMENT_ROWS,
+    code: STRING,
+    reason: STRING,
+    nextStep: STRING,
+    permanent: { encode: (value) => value, decode: (json) => json === true },
+    procedure: lenient(STRINGS),
   };
-  if (kind === 'safe') return { kind, ...announcement };
-  const { code, reason, permanent, nextStep, procedure, unproven, progress } = fields;
-  if (!isText(code) || !isText(reason) || !isText(nextStep)) return undefined;
-  const refusal = {
-    ...announcement,
-    code,
-    reason,
-    nextStep,
-    permanent: permanent === true,
-    procedure: isTexts(procedure) ? procedure : undefined,
-  };
-  if (kind === 'unknown' && isTexts(unproven))
-    return {
-      kind,
-      ...refusal,
-      unproven,
-      progress: isText(progress) ? progress : undefined,
-    };
+
+const SAFE = objectOf<Extract<RebootVerdict, { kind: 'safe' }>>({
+  kind: oneOf('safe'),
+  ...ANNOUNCEMENT_ROWS,
+});
+
+const UNPROVEN = objectOf<UnprovenReboot & RebootAnnouncement>({
+  kind: oneOf('unknown'),
+  ...REFUSAL_ROWS,
+  unproven: STRINGS,
+  progress: lenient(STRING),
+});
+
+const HARMFUL = objectOf<HarmfulReboot & RebootAnnouncement>({
   // A kind of a later release must not be one that the operator can override.
-  const harmful = { kind: 'harmful', ...refusal } as const;
-  if (fields.withheldBy === undefined) return harmful;
-  const withheldBy = decodeVerdict({ ...fields.withheldBy, withheldBy: undefined });
-  return withheldBy?.kind === 'unknown' ? { ...harmful, withheldBy } : undefined;
-}
+  kind: implied('harmful'),
+  ...REFUSAL_ROWS,
+  withheldBy: optional(UNPROVEN),
+});
 
-const isText = (value: unknown): value is string => isString(value);
-const isTexts = (value: unknown): value is string[] => isStringList(value);
-
-function isService(value: unknown): value is InterruptedService {
-  const { name, effect, node = '' } = Object(value);
-  return isText(name) && isText(node) && SERVICE_EFFECTS.includes(effect);
-}
+/** A verdict. Its keys are the names of its fields, and have no fixed order. */
+export const VERDICT: Codec<RebootVerdict> = {
+  encode: (verdict) => ({
+    ...verdict,
+    services: ANNOUNCEMENT_ROWS.services.encode(verdict.services),
+  }),
+  decode: (json) =>
+    decodeFirstValid<RebootVerdict>([SAFE, UNPROVEN, HARMFUL], json) ?? INVALID,
+};

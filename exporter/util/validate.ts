@@ -1,22 +1,6 @@
 /** Checks that a value from a file or from another program has the expected type. */
 export type Validator = (value: unknown) => boolean;
 
-/** A validator for every key of a type, so that the compiler notices a missing one. */
-export type FieldValidators<T> = { readonly [Key in keyof T]-?: Validator };
-
-/** Whether a value is an object whose fields pass their validators. It may have further keys. */
-export const hasFields = <T>(value: unknown, fields: FieldValidators<T>): value is T =>
-  value instanceof Object &&
-  Object.entries<Validator>(fields).every(([key, isValid]) =>
-    isValid(Object(value)[key]),
-  );
-
-/** Creates a validator that also accepts undefined. */
-export const optional =
-  (isValid: Validator): Validator =>
-  (value) =>
-    value === undefined || isValid(value);
-
 /** Whether a value is a string. */
 export const isString: Validator = (value) => typeof value === 'string';
 

@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { isClusterEvent } from '../../exporter/formats/event.ts';
+import { INVALID } from '../../exporter/formats/codec.ts';
+import { EVENT } from '../../exporter/formats/event.ts';
 import { getEventId } from '../../exporter/formats/event-id.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
@@ -17,7 +18,7 @@ const node = (id: number) => ({ id, name: `node${id}` });
 test.each(RELEASED_EVENT_IDS)(
   'the released event ID "%s" is unchanged',
   (id, event) => {
-    expect(isClusterEvent(event)).toBe(true);
+    expect(EVENT.decode(event)).toBe(event);
     expect(getEventId(event)).toBe(id);
   },
 );
@@ -34,7 +35,7 @@ test.each([
   { kind: 'membership', joined: [null], left: [] },
   { kind: 'started', resource: ['web'], node: 'node1' },
 ])('the malformed event %j is rejected', (fields) => {
-  expect(isClusterEvent({ time: 1, ...fields })).toBe(false);
+  expect(EVENT.decode({ time: 1, ...fields })).toBe(INVALID);
 });
 
 test("a log line has a constant message, and names the observer and the time of a peer's old event", () => {

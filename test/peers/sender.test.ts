@@ -249,10 +249,9 @@ test('a large prediction arrives whole in small datagrams, and is unknown while 
   await run(30);
   blockers = buildBlockers(501);
   await run(30);
-  expect((await read()).peerReports[2]).toMatchObject({
-    quorate: true,
-    blockedResources: undefined,
-  });
+  const report = (await read()).peerReports[2];
+  expect(report?.quorate).toBe(true);
+  expect(report?.blockedResources).toBeUndefined();
   lostPings = 0;
   await run(120);
   expect((await read()).peerReports[2]?.blockedResources).toHaveLength(501);
@@ -270,10 +269,9 @@ test.each([
   async (_, large) => {
     blockers = large;
     await run(15);
-    expect((await read()).peerReports[2]).toMatchObject({
-      quorate: true,
-      blockedResources: undefined,
-    });
+    const report = (await read()).peerReports[2];
+    expect(report?.quorate).toBe(true);
+    expect(report?.blockedResources).toBeUndefined();
     expect(await listLimitProblems()).toMatchObject([
       { severity: 'warning', labels: { input: 'peer report' } },
     ]);

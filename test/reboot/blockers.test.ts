@@ -3,7 +3,7 @@ import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 import { parseRebootSimulation } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { HaGuest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
-import { decodeVerdict, toWireVerdict } from '../../exporter/formats/reboot-verdict.ts';
+import { VERDICT } from '../../exporter/formats/reboot-verdict.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
@@ -541,8 +541,8 @@ describe('on Proxmox VE', () => {
       'Stops with',
     );
     const { unmanagedGuestIds } = answer;
-    const sent = JSON.stringify(toWireVerdict({ kind: 'safe', unmanagedGuestIds }));
-    expect(decodeVerdict(JSON.parse(sent))).toMatchObject({ unmanagedGuestIds });
+    const sent = JSON.stringify(VERDICT.encode({ kind: 'safe', unmanagedGuestIds }));
+    expect(VERDICT.decode(JSON.parse(sent))).toMatchObject({ unmanagedGuestIds });
   });
 
   test('the guests outside HA are counted, or listed as not checked', () => {

@@ -1,6 +1,6 @@
 import { uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import { serializeMembershipRecord } from '../../formats/membership-record.ts';
+import { MEMBERSHIP_RECORD } from '../../formats/membership-record.ts';
 import {
   extendRecordDurationToNow,
   getMembershipRecordKey,
@@ -339,7 +339,7 @@ function endRecord(record: MembershipRecord, time = Date.now()): MembershipRecor
 }
 
 const measureBytes = (record: MembershipRecord): number =>
-  JSON.stringify(serializeMembershipRecord(record)).length;
+  JSON.stringify(MEMBERSHIP_RECORD.encode(record)).length;
 
 const omitResourceLists = (record: MembershipRecord): MembershipRecord => ({
   ...record,
