@@ -244,36 +244,31 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}quorum lost'
             description: |-
               No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.
-              {{- $cause := "" }}{{ $watchdog := "" }}{{ $nodes := "" }}
-              {{- $armed := query (printf "group by (node) (corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'} or (last_over_time(corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'}[3m]) unless on (instance) corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q}))" (or $labels.cluster "")) }}
-              {{- range sortByLabel "node" $armed }}{{ $nodes = print $nodes (and $nodes ", ") .Labels.node }}{{ end }}
-              {{- with $nodes }}{{ $watchdog = print (reReplaceAll ", ([^,]+)$" " and $1" .) " reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve." }}{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- $armed := query (printf "group by (node) (last_over_time(proxmox_ha_watchdog_armed{cluster=%q}[3m]) == 1)" (or $labels.cluster "")) }}
+              {{- $cause := "" }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and on (cluster, instance) corosync_link_local_fault) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
-              {{- $node := or .Labels.node .Labels.instance }}
-              {{- with .Labels.cause }}{{ $cause = print (. | reReplaceAll "^[^,]+ runs [^,]+, and its watchdog resets it after 60 s without quorum or /etc/pve[.;] " "" | reReplaceAll "[Tt]his node" $node | reReplaceAll "but they keep running" (print "but those on " $node " keep running")) }}{{ end }}
+              {{- if .Labels.cause }}{{ $cause = print (or .Labels.node .Labels.instance) " reports: " .Labels.cause }}{{ end }}
               {{- end }}{{ end }}
-              {{- if or $watchdog $cause }} Cause:{{ end }}
-              {{- with $watchdog }} {{ . }}{{ end }}{{ with $cause }} {{ . }}.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- if or $armed $cause }} Cause:{{ end }}
+              {{- if $armed }} {{ range $i, $each := sortByLabel "node" $armed }}{{ if $i }}, {{ end }}{{ $each.Labels.node }}{{ end }} reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve.{{ end }}
+              {{- with $cause }} {{ . }}.{{ end }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and on (cluster, instance) corosync_link_local_fault) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "" }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- $cause := "" }}{{ $watchdog := "" }}{{ $nodes := "" }}
-              {{- $armed := query (printf "group by (node) (corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'} or (last_over_time(corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'}[3m]) unless on (instance) corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q}))" (or $labels.cluster "")) }}
-              {{- range sortByLabel "node" $armed }}{{ $nodes = print $nodes (and $nodes ", ") .Labels.node }}{{ end }}
-              {{- if and (gt (len $armed) 1) (gt (len $nodes) 60) }}{{ $nodes = printf "%d nodes" (len $armed) }}{{ end }}
-              {{- with $nodes }}{{ $watchdog = print (reReplaceAll ", ([^,]+)$" " and $1" .) " reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve." }}{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- $armed := query (printf "group by (node) (last_over_time(proxmox_ha_watchdog_armed{cluster=%q}[3m]) == 1)" (or $labels.cluster "")) }}
+              {{- $cause := "" }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and on (cluster, instance) corosync_link_local_fault) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
-              {{- $node := or .Labels.node .Labels.instance }}
-              {{- with .Labels.cause }}{{ $cause = print (. | reReplaceAll "^[^,]+ runs [^,]+, and its watchdog resets it after 60 s without quorum or /etc/pve[.;] " "" | reReplaceAll "[Tt]his node" $node | reReplaceAll "but they keep running" (print "but those on " $node " keep running")) }}{{ end }}
+              {{- if .Labels.cause }}{{ $cause = print (or .Labels.node .Labels.instance) " reports: " .Labels.cause }}{{ end }}
               {{- end }}{{ end }}
-              {{- $watchdog }}{{ with $cause }}{{ and $watchdog " " }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- if $armed }}{{ if gt (len $armed) 6 }}{{ len $armed }} nodes{{ else }}{{ range $i, $each := sortByLabel "node" $armed }}{{ if $i }}, {{ end }}{{ $each.Labels.node }}{{ end }}{{ end }} reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve.{{ end }}
+              {{- with $cause }}{{ if $armed }} {{ end }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
             impact: No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" (or $labels.cluster "") | printf "(%[1]s and on (cluster, instance) corosync_link_local_fault) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -365,29 +360,24 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}no node reports a working Corosync'
             description: |-
               The state of the cluster is unknown, so assume that quorum is lost.
-              {{- $cause := "" }}{{ $watchdog := "" }}{{ $nodes := "" }}
-              {{- $armed := query (printf "group by (node) (corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'} or (last_over_time(corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'}[3m]) unless on (instance) corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q}))" (or $labels.cluster "")) }}
-              {{- range sortByLabel "node" $armed }}{{ $nodes = print $nodes (and $nodes ", ") .Labels.node }}{{ end }}
-              {{- with $nodes }}{{ $watchdog = print (reReplaceAll ", ([^,]+)$" " and $1" .) " reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve." }}{{ end }}
+              {{- $armed := query (printf "group by (node) (last_over_time(proxmox_ha_watchdog_armed{cluster=%q}[3m]) == 1)" (or $labels.cluster "")) }}
+              {{- $cause := "" }}
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', cluster=%q}" (or $labels.cluster "") | printf "%[1]s") }}
               {{- with . | sortByLabel "instance" | first }}
-              {{- $node := or .Labels.node .Labels.instance }}
-              {{- with .Labels.cause }}{{ $cause = print $node " reports: " (. | reReplaceAll "^[^,]+ runs [^,]+, and its watchdog resets it after 60 s without quorum or /etc/pve[.;] " "" | reReplaceAll "[Tt]his node" $node | reReplaceAll "but they keep running" (print "but those on " $node " keep running")) }}{{ end }}
+              {{- if .Labels.cause }}{{ $cause = print (or .Labels.node .Labels.instance) " reports: " .Labels.cause }}{{ end }}
               {{- end }}{{ end }}
-              {{- if or $watchdog $cause }} Cause:{{ end }}
-              {{- with $watchdog }} {{ . }}{{ end }}{{ with $cause }} {{ . }}.{{ end }} Next step, on any node: corosync-exporter status
+              {{- if or $armed $cause }} Cause:{{ end }}
+              {{- if $armed }} {{ range $i, $each := sortByLabel "node" $armed }}{{ if $i }}, {{ end }}{{ $each.Labels.node }}{{ end }} reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve.{{ end }}
+              {{- with $cause }} {{ . }}.{{ end }} Next step, on any node: corosync-exporter status
             cause: |-
-              {{- $cause := "" }}{{ $watchdog := "" }}{{ $nodes := "" }}
-              {{- $armed := query (printf "group by (node) (corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'} or (last_over_time(corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q, cause=~'.*its watchdog resets it after 60 s without quorum or /etc/pve.*'}[3m]) unless on (instance) corosync_health_check_info{check=~'CorosyncNodeWithoutQuorum|CorosyncDown', cluster=%[1]q}))" (or $labels.cluster "")) }}
-              {{- range sortByLabel "node" $armed }}{{ $nodes = print $nodes (and $nodes ", ") .Labels.node }}{{ end }}
-              {{- if and (gt (len $armed) 1) (gt (len $nodes) 60) }}{{ $nodes = printf "%d nodes" (len $armed) }}{{ end }}
-              {{- with $nodes }}{{ $watchdog = print (reReplaceAll ", ([^,]+)$" " and $1" .) " reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve." }}{{ end }}
+              {{- $armed := query (printf "group by (node) (last_over_time(proxmox_ha_watchdog_armed{cluster=%q}[3m]) == 1)" (or $labels.cluster "")) }}
+              {{- $cause := "" }}
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', cluster=%q}" (or $labels.cluster "") | printf "%[1]s") }}
               {{- with . | sortByLabel "instance" | first }}
-              {{- $node := or .Labels.node .Labels.instance }}
-              {{- with .Labels.cause }}{{ $cause = print $node " reports: " (. | reReplaceAll "^[^,]+ runs [^,]+, and its watchdog resets it after 60 s without quorum or /etc/pve[.;] " "" | reReplaceAll "[Tt]his node" $node | reReplaceAll "but they keep running" (print "but those on " $node " keep running")) }}{{ end }}
+              {{- if .Labels.cause }}{{ $cause = print (or .Labels.node .Labels.instance) " reports: " .Labels.cause }}{{ end }}
               {{- end }}{{ end }}
-              {{- $watchdog }}{{ with $cause }}{{ and $watchdog " " }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- if $armed }}{{ if gt (len $armed) 6 }}{{ len $armed }} nodes{{ else }}{{ range $i, $each := sortByLabel "node" $armed }}{{ if $i }}, {{ end }}{{ $each.Labels.node }}{{ end }}{{ end }} reported an armed watchdog, which resets a node after 60 s without quorum or /etc/pve.{{ end }}
+              {{- with $cause }}{{ if $armed }} {{ end }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
             impact: The state of the cluster is unknown, so assume that quorum is lost.
             next_step: 'on any node: corosync-exporter status'
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsilent
@@ -3135,7 +3125,7 @@ spec:
                 or label_replace(last_over_time({exported_local!="", __name__=~"corosync_node_info"}[3m]), "label", "local", "", "")
                 or label_replace(last_over_time({exported_lockspace!="", __name__=~"corosync_health_check|corosync_health_check_info"}[3m]), "label", "lockspace", "", "")
                 or label_replace(last_over_time({exported_name!="", __name__=~"pacemaker_node_attribute|pacemaker_cluster_attribute"}[3m]), "label", "name", "", "")
-                or label_replace(last_over_time({exported_node!="", __name__=~"corosync_membership_member|corosync_membership_node_joins_total|corosync_membership_node_leaves_total|corosync_membership_node_losses_total|corosync_membership_node_last_loss_timestamp_seconds|corosync_membership_node_loss_age_seconds|corosync_link_connected|corosync_link_latency_seconds|corosync_link_recent_latency_seconds|corosync_link_recent_loss_ratio|corosync_link_mtu_bytes|corosync_link_downs_total|corosync_cpg_group_members|corosync_node_info|corosync_votequorum_node_votes|corosync_exporter_reboot_lock_expiry_timestamp_seconds|drbd_copy_up_to_date|drbd_copy_synced_ratio|proxmox_ha_guest_running|proxmox_ha_failover_ready|pacemaker_node_condition|pacemaker_resource_running|pacemaker_resource_failcount|pacemaker_resource_last_start_timestamp_seconds|pacemaker_resource_last_failure_timestamp_seconds|pacemaker_node_last_fencing_timestamp_seconds|pacemaker_failover_ready|pacemaker_node_attribute|corosync_health_check|corosync_health_check_info|corosync_node_usually_off"}[3m]), "label", "node", "", "")
+                or label_replace(last_over_time({exported_node!="", __name__=~"corosync_membership_member|corosync_membership_node_joins_total|corosync_membership_node_leaves_total|corosync_membership_node_losses_total|corosync_membership_node_last_loss_timestamp_seconds|corosync_membership_node_loss_age_seconds|corosync_link_connected|corosync_link_latency_seconds|corosync_link_recent_latency_seconds|corosync_link_recent_loss_ratio|corosync_link_mtu_bytes|corosync_link_downs_total|corosync_cpg_group_members|corosync_node_info|corosync_votequorum_node_votes|corosync_exporter_reboot_lock_expiry_timestamp_seconds|drbd_copy_up_to_date|drbd_copy_synced_ratio|proxmox_ha_watchdog_armed|proxmox_ha_guest_running|proxmox_ha_failover_ready|pacemaker_node_condition|pacemaker_resource_running|pacemaker_resource_failcount|pacemaker_resource_last_start_timestamp_seconds|pacemaker_resource_last_failure_timestamp_seconds|pacemaker_node_last_fencing_timestamp_seconds|pacemaker_failover_ready|pacemaker_node_attribute|corosync_health_check|corosync_health_check_info|corosync_node_usually_off"}[3m]), "label", "node", "", "")
                 or label_replace(last_over_time({exported_node_id!="", __name__=~"corosync_membership_member|corosync_membership_node_joins_total|corosync_membership_node_leaves_total|corosync_membership_node_losses_total|corosync_membership_node_last_loss_timestamp_seconds|corosync_membership_node_loss_age_seconds|corosync_link_connected|corosync_link_latency_seconds|corosync_link_recent_latency_seconds|corosync_link_recent_loss_ratio|corosync_link_mtu_bytes|corosync_link_downs_total|corosync_cpg_group_members|corosync_node_info|corosync_votequorum_node_votes|corosync_exporter_reboot_lock_expiry_timestamp_seconds|corosync_health_check|corosync_health_check_info|corosync_node_usually_off"}[3m]), "label", "node_id", "", "")
                 or label_replace(last_over_time({exported_node_version!="", __name__=~"corosync_exporter_build_info"}[3m]), "label", "node_version", "", "")
                 or label_replace(last_over_time({exported_peer!="", __name__=~"corosync_health_check|corosync_health_check_info"}[3m]), "label", "peer", "", "")

@@ -1,10 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import type { CheckDefinition } from '../model/check.ts';
-import {
-  createProblem,
-  type Problem,
-  type ProblemCauseCommandAndOptions,
-} from '../model/problem.ts';
+import { createProblem, type Problem, type ProblemDetails } from '../model/problem.ts';
 import { sh } from '../util/shell.ts';
 
 /** The directory in which the privileged helpers publish their output. */
@@ -17,7 +13,7 @@ const HELPER_DIRECTORY = '/run/corosync-exporter';
 export function explainMissingStatusHelper(
   unit: string,
   directory = HELPER_DIRECTORY,
-): Pick<ProblemCauseCommandAndOptions, 'cause' | 'command'> {
+): Pick<ProblemDetails, 'cause' | 'command'> {
   if (isAccessDenied(directory)) {
     return {
       cause: `this user may not read ${directory}. Run the command as root, or in the group corosync-exporter`,

@@ -192,7 +192,18 @@ export const isKnownEventKind = (kind: unknown): kind is ClusterEvent['kind'] =>
  * An event in the history file or from a peer. It is valid only if this version knows its kind.
  * Later versions may add kinds and keys.
  */
-export const EVENT: Codec<ClusterEvent> = checked(
-  (json) =>
-    (CODECS_BY_KIND.get(Object(json).kind)?.decode(json) ?? INVALID) !== INVALID,
-);
+export const EVENT: Codec<ClusterEvent> = {
+  encode: (event) => event,
+  decode(json) {
+    const event = CODECS_BY_KIND.get(Object(json).kind)?.decode(json) ?? INVALID;
+    return event === INVALID ? INVALID : markFailedStop(event as ClusterEvent);
+  },
+};
+
+/** Events that were stored before format 3 have no `task`, but the reason has always begun with it. */
+const markFailedStop = (event: ClusterEvent): ClusterEvent =>
+  event.kind === 'failed' &&
+  event.task === undefined &&
+  event.reason.startsWith('stop:')
+    ? { ...event, task: 'stop' }
+    : event;

@@ -32,6 +32,7 @@ import {
 import { EVENT } from './event.ts';
 import { LINK_QUALITY } from './link-quality.ts';
 import { MEMBERSHIP_RECORD } from './membership-record.ts';
+import { NEXT_STEP } from './next-step.ts';
 
 const PREDICTION_ID_LENGTH = 16;
 const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
@@ -64,7 +65,7 @@ const FLAG: Codec<boolean | undefined> = lenient(
 const FAILOVER_BLOCKER = objectOf<FailoverBlocker>({
   resources: STRINGS,
   cause: ['why', STRING],
-  command: STRING,
+  command: NEXT_STEP,
   fenceDevice: ['device', lenient(STRING)],
   isIntentional: ['isMeant', lenient(BOOLEAN)],
   isCauseUnknown: FLAG,

@@ -4,7 +4,8 @@ import { CorosyncNodeMissing } from '../collectors/corosync/checks/nodes.ts';
 import type { OfflineNode } from '../corosync/offline-node.ts';
 import { type Absence, explainAbsence } from '../model/absence.ts';
 import { findOpenAbsence, isFailedStart, isStopLoop } from '../model/absence-lookup.ts';
-import { type Problem, SHOW_VOTES_COMMAND } from '../model/problem.ts';
+import { showsVotes } from '../model/next-step.ts';
+import type { Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import type { ClusterSnapshot } from './state.ts';
 
@@ -65,7 +66,7 @@ export function attributeToAbsentNodes(
   // What all absent nodes cause together waits only as long as each of them does.
   const mostUrgent = findMostUrgentAbsence([...causes.values()], state);
   return problems.map((problem) => {
-    const { check, labels, command } = problem;
+    const { check, labels, nextStep } = problem;
     const scope = check.followsAbsenceOf;
     const cause =
       scope === 'anyNode' ? mostUrgent : scope && causesByNodeName.get(labels.node);
@@ -74,7 +75,7 @@ export function attributeToAbsentNodes(
       ...problem,
       causedBy: cause,
       deferredUntil: check.reportsPastEvent ? undefined : cause.deferredUntil,
-      command: command === SHOW_VOTES_COMMAND ? cause.command : command,
+      ...(showsVotes(nextStep) && { nextStep: cause.nextStep, command: cause.command }),
     };
   });
 }

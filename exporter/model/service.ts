@@ -1,3 +1,4 @@
+import type { NextStep } from './next-step.ts';
 import type { OperatorEvent } from './operator-event.ts';
 
 /**
@@ -95,8 +96,7 @@ export interface HaServiceStatus {
   readonly node?: string;
   /** Why the service has this status, as a clause without a final period. */
   readonly reason?: string | undefined;
-  /** The suggested next step, as a shell command. */
-  readonly command?: string | undefined;
+  readonly command?: NextStep | undefined;
   /** The command that the operator must run before the service's node can reboot. */
   readonly stopCommand?: string | undefined;
   readonly forSeconds?: number | undefined;
@@ -107,7 +107,7 @@ export interface FailoverBlocker {
   readonly resources: readonly string[];
   /** Why the resources would not start on another node, as a clause without a final period. */
   readonly cause: string;
-  readonly command: string;
+  readonly command: NextStep;
   /** The fence device that would not work. */
   readonly fenceDevice?: string | undefined;
   /** The operator has pinned the resources to this node on purpose. */

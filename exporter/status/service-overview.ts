@@ -1,6 +1,7 @@
 import { findMostUrgentAbsence } from '../health/consequences.ts';
+import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
-import { SHOW_VOTES_COMMAND } from '../model/problem.ts';
+import { formatNextStep, showsVotes } from '../model/next-step.ts';
 import {
   type FailoverReadiness,
   type HaService,
@@ -10,7 +11,6 @@ import {
 } from '../model/service.ts';
 import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
-import { removeSshToLocalNode } from './local-commands.ts';
 
 /** A service as a row of the status page and of the `status` command. */
 export interface ServiceOverview {
@@ -47,15 +47,18 @@ export function listServiceOverviews(state: ClusterState): readonly ServiceOverv
   const lacksQuorum = state.quorum?.quorate === false && !ignoresQuorum;
   const absentNode = findMostUrgentAbsence(state.problems, state);
   const findLastNode = createLastNodeFinder(state);
-  const overviews = sortServicesWorstFirst(
+  const localNames = listAllNamesOfNode(state);
+  const formatCommand = ({ level, command }: HaServiceStatus): string | undefined => {
+    if (level === 'off' || command === undefined) return undefined;
+    const step = absentNode && showsVotes(command) ? absentNode.nextStep : command;
+    return formatNextStep(step, localNames);
+  };
+  return sortServicesWorstFirst(
     lacksQuorum ? services.map(limitToPartition) : services,
-  ).map((service) => {
-    const overview = toOverview(service, findLastNode(service));
-    return absentNode && overview.command === SHOW_VOTES_COMMAND
-      ? { ...overview, command: absentNode.command }
-      : overview;
-  });
-  return removeSshToLocalNode(overviews, state);
+  ).map((service) => ({
+    ...toOverview(service, findLastNode(service)),
+    command: formatCommand(service.status),
+  }));
 }
 
 /** Whether a service can fail over, or is stopped or pinned on purpose. */
@@ -124,7 +127,10 @@ function createLastNodeFinder({
     nodes.length > 0 ? undefined : parts.map(findNode).find(Boolean);
 }
 
-function toOverview(service: HaService, lastNode: string | undefined): ServiceOverview {
+function toOverview(
+  service: HaService,
+  lastNode: string | undefined,
+): Omit<ServiceOverview, 'command'> {
   const { names, parts, nodes, promoted = [], status } = service;
   const members = parts.map(({ id }) => id);
   return {
@@ -142,7 +148,6 @@ function toOverview(service: HaService, lastNode: string | undefined): ServiceOv
       text: describeFailover(service),
     },
     reason: status.reason,
-    command: status.level === 'off' ? undefined : status.command,
   };
 }
 

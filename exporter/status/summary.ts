@@ -24,6 +24,8 @@ export interface HealthSummary {
   readonly level: 'good' | 'warning' | 'bad';
   /** The worst current problem, or what happened to an absent node, or "Quorate". */
   readonly title: string;
+  /** Which of these the title is, or that it is the first of `pastProblems`. */
+  readonly titleSource: 'worst' | 'absence' | 'quorum' | 'past';
   /** A few sentences on recovery, quorum and failover readiness. */
   readonly text: string;
   /** The most severe problem, which the title names. Omitted if no problem needs action. */
@@ -55,7 +57,9 @@ export function summarizeHealth(
   if (past === undefined || past.severity === 'info') return summary;
   const level = LEVELS[past.severity];
   const isWorse = summary.level !== 'bad' && summary.level !== level;
-  return isWorse ? { ...summary, level, title: past.title } : summary;
+  return isWorse
+    ? { ...summary, level, title: past.title, titleSource: 'past' }
+    : summary;
 }
 
 function summarizePresent(
@@ -90,6 +94,7 @@ function summarizePresent(
     return {
       level: 'good',
       title: describeQuietState(state),
+      titleSource: 'quorum',
       text: sentences.filter(Boolean).join(' '),
       otherProblems: messages,
       consequences,
@@ -106,6 +111,7 @@ function summarizePresent(
   return {
     level: LEVELS[worst.severity],
     title: (isAboutAbsence && absentNodes) || worst.title,
+    titleSource: isAboutAbsence && absentNodes ? 'absence' : 'worst',
     text: sentences.filter(Boolean).join(' '),
     worst,
     otherProblems: others,
@@ -165,7 +171,7 @@ export function reportReturnInHeadline(
   { members = [] }: ClusterState,
 ): HealthSummary {
   const [past] = summary.pastProblems;
-  if (past?.checkId !== CorosyncNodeVanished.id || past.title !== summary.title)
+  if (past?.checkId !== CorosyncNodeVanished.id || summary.titleSource !== 'past')
     return summary;
   const nodes = summary.pastProblems
     .filter(({ checkId }) => checkId === past.checkId)

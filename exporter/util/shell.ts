@@ -30,20 +30,3 @@ export const escapeControls = (command: string): string =>
 /** Prefixes a command with `ssh HOST`. A leading "-" in the host is not read as an option. */
 export const wrapCommandInSsh = (host: string, command: string): string =>
   `ssh ${host.startsWith('-') ? '-- ' : ''}${quote(host)} ${command}`;
-
-/**
- * Undoes `wrapCommandInSsh` if the command connects to one of the given hosts. A remote
- * command that was quoted as one word, to keep `&&` from the local shell, is unquoted.
- */
-export function unwrapCommandFromSsh(
-  command: string,
-  hosts: readonly string[],
-): string {
-  const prefix = hosts
-    .map((host) => wrapCommandInSsh(host, ''))
-    .find((each) => command.startsWith(each));
-  if (prefix === undefined) return command;
-  return command
-    .slice(prefix.length)
-    .replace(/^(?:'[^']*'|\\')+/, (word) => word.slice(1, -1).replaceAll("'\\''", "'"));
-}

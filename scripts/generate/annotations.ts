@@ -29,7 +29,7 @@ export interface CheckInfoSelector {
   readonly labels: readonly string[];
   /** Whether the alert outlasts these series, and then keeps their last texts. */
   readonly isHeld?: boolean;
-  /** A further matcher for the series to use if several nodes have one. */
+  /** A metric that selects the node to quote, if several have such a series. */
   readonly preferred?: string | undefined;
 }
 
@@ -46,7 +46,7 @@ export function queryCheckInfo(
   const values = formatLabelArguments(labels);
   const series = `printf "corosync_health_check_info{${matchers}, ${equal}}" ${values}`;
   const choices = [
-    ...(preferred ? [`(%[1]s and corosync_health_check_info{${preferred}})`] : []),
+    ...(preferred ? [`(%[1]s and on (cluster, instance) ${preferred})`] : []),
     '%[1]s',
     ...(isHeld ? [`last_over_time(%[1]s[${HOLD}])`] : []),
   ];

@@ -145,8 +145,8 @@ const INTERRUPTION_RANGE = '4m';
 const selectRise = (counter: string): string =>
   `(last_over_time(${counter}[${INTERRUPTION_RANGE}]) - min_over_time(${counter}[${INTERRUPTION_RANGE}]))`;
 
-/** Selects the report of a node whose own interface has failed. Its peers know only that it is gone. */
-const OWN_NETWORK_FAULT = "command=~'ip .*'";
+/** Selects a node whose own interface has failed. Its peers know only that it is gone. */
+const OWN_NETWORK_FAULT = 'corosync_link_local_fault';
 
 /** A second loss within MEMORY fires while its check is pending, and the firing texts are those of the first. */
 const QUORUM_CHECK_STATES = 'pending|firing';
@@ -326,10 +326,10 @@ export const reachabilityRules: readonly Rule[] = [
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(
       describeClusterAlert('CorosyncSilent'),
-      createClusterCauseTemplates(
-        { matchers: "check='CorosyncDown'", labels: ['cluster'] },
-        { namesReporter: true },
-      ),
+      createClusterCauseTemplates({
+        matchers: "check='CorosyncDown'",
+        labels: ['cluster'],
+      }),
     ),
   },
   {

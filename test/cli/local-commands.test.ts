@@ -2,13 +2,10 @@ import { assert, property, string } from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
 import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
+import { NEXT_STEP } from '../../exporter/formats/next-step.ts';
 import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
-import {
-  sh,
-  unwrapCommandFromSsh,
-  wrapCommandInSsh,
-} from '../../exporter/util/shell.ts';
+import { formatNextStep, SHOW_VOTES } from '../../exporter/model/next-step.ts';
 import { listProblems } from '../support/evaluate.ts';
 import {
   buildCluster,
@@ -62,14 +59,17 @@ test('an alert keeps ssh, because its notification is read elsewhere', () => {
   );
 });
 
-test('unwrapping restores the remote command, whatever the names contain', async () => {
+test("a peer's next step keeps its text, whatever it contains", async () => {
   await assert(
-    property(string(), string(), (host, name) => {
-      const remote = sh`stop ${name} && probe ${name}`;
-      const wrapped = `${wrapCommandInSsh(host, sh`${remote}`)}   # stops 'it'`;
-      expect(unwrapCommandFromSsh(wrapped, [host])).toBe(`${remote}   # stops 'it'`);
-      expect(unwrapCommandFromSsh(wrapped, [`${host}x`])).toBe(wrapped);
+    property(string(), string(), (host, command) => {
+      for (const text of [formatNextStep({ host, command }), formatNextStep(command)])
+        expect(NEXT_STEP.encode(NEXT_STEP.decode(text))).toBe(text);
     }),
     { seed: 1 },
   );
+});
+
+test("a peer's next step regains its host, and whether it shows the votes", () => {
+  for (const step of [{ host: 'node1', command: 'uptime   # why' }, SHOW_VOTES])
+    expect(NEXT_STEP.decode(NEXT_STEP.encode(step))).toEqual(step);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { listLastFailures } from '../../exporter/collectors/corosync/checks/last-failures.ts';
+import { EVENT } from '../../exporter/formats/event.ts';
 import { addEvidenceToDepartures } from '../../exporter/history/explaining/absence-evidence.ts';
 import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 import { ObservedEventRecorder } from '../../exporter/history/recording/event-log.ts';
@@ -107,7 +108,8 @@ test.each<[string, ClusterEvent[], string]>([
   ],
   [
     'a failed stop and a manual confirmation',
-    [confirmed, { ...failed(-60), reason: 'stop: Timed Out' }],
+    // Before format 3, an event had no task.
+    [confirmed, EVENT.decode({ ...failed(-60), reason: 'stop: Timed Out' })],
     'at 00:16 UTC, node3 left unexpectedly, and was fenced later by a human after web did not stop',
   ],
   [

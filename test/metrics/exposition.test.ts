@@ -14,6 +14,7 @@ const METRICS_WITHOUT_SAMPLES = [
   'corosync_exporter_reboot_lock_expiry_timestamp_seconds',
   'corosync_link_recent_latency_seconds', // The links are measured every ten seconds.
   'corosync_link_recent_loss_ratio',
+  'corosync_link_local_fault',
   'corosync_link_mtu_bytes',
   'corosync_node_usually_off',
   'corosync_standalone',

@@ -72,7 +72,7 @@ export async function requestRelease(
 /**
  * Formats the output of `may-reboot`. The reason for a refusal is always one line. The reason
  * for an approval can be followed by one line per `ha-manager` command that stops a guest.
- * The Ansible playbook runs every line that starts with `ha-manager`, so
+ * The playbook of 2.0.0 runs every line that starts with `ha-manager`, so
  * no other line may start that way.
  */
 export function formatRebootAnswer(answer: RebootAnswer): string {
@@ -97,7 +97,7 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
   if (nextStep !== undefined) yield `Next step: ${nextStep}`;
   yield* procedure.map((step, i) => `${i + 1}. ${step}`);
   yield* listInterruptedServices(services);
-  // The playbook looks for the beginning of this line.
+  // The playbook of 2.0.0 looks for the beginning of this line.
   if (notRejoining.length > 0)
     yield `Does not rejoin: ${notRejoining.join(', ')}. After the takeover, the former primary is no replica until you rebuild or register it. See ${DOCS_URL}/runbooks.md#rebuild-a-former-primary`;
   if (unmanagedGuests)

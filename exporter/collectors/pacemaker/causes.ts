@@ -1,5 +1,6 @@
-import { SHOW_VOTES_COMMAND } from '../../model/problem.ts';
-import { sh, wrapCommandInSsh } from '../../util/shell.ts';
+import type { NextStep } from '../../model/next-step.ts';
+import { addComment, SHOW_VOTES } from '../../model/next-step.ts';
+import { sh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 
 /**
@@ -174,7 +175,7 @@ export interface ObstacleTextAndNextStep {
    * The shell command that the operator should run next. If it changes the cluster, a
    * trailing shell comment states the effects.
    */
-  readonly command: string;
+  readonly command: NextStep;
 }
 
 /**
@@ -187,7 +188,7 @@ export interface ObstacleTextAndCommands {
    * The shell command that the operator should run first, usually to investigate. It starts,
    * stops and moves no resource.
    */
-  readonly firstStep?: string;
+  readonly firstStep?: NextStep;
   /** The shell command that removes the obstacle, and so can start, stop or move resources. */
   readonly fix?: string;
 }
@@ -238,7 +239,7 @@ export function explainObstacleWithNextStep(
  * obstacles. `effects` says what Pacemaker would do after the fixes, and is empty if the
  * simulation shows that they change no placement.
  */
-function chooseCommand(causes: readonly ResourceObstacle[], effects: string): string {
+function chooseCommand(causes: readonly ResourceObstacle[], effects: string): NextStep {
   const descriptions = causes
     .filter((each) => !isCausedByMaintenance(each))
     .map(describeSingleObstacle);
@@ -250,13 +251,19 @@ function chooseCommand(causes: readonly ResourceObstacle[], effects: string): st
   // stops, demotes or fences whatever it does not expect. So only the runbook ends it.
   const maintenance = causes.find(isCausedByMaintenance);
   if (maintenance)
-    return `${describeSingleObstacle(maintenance).firstStep}   # only probes. When the work is done, see the runbook "End maintenance"`;
+    return addComment(
+      describeSingleObstacle(maintenance).firstStep ?? SHOW_STATUS,
+      'only probes. When the work is done, see the runbook "End maintenance"',
+    );
 
   const fixes = descriptions.map(({ fix }) => fix).join(' && ');
   // Nothing shows whether the operator has already removed the cause of a failure.
   const diagnosis = descriptions.find(({ firstStep }) => firstStep)?.firstStep;
   if (diagnosis)
-    return `${diagnosis}   # fix the error first: "${fixes}" only retries${effects && `, and ${effects}`}`;
+    return addComment(
+      diagnosis,
+      `fix the error first: "${fixes}" only retries${effects && `, and ${effects}`}`,
+    );
   return effects ? `${fixes}   # ${effects}` : fixes;
 }
 
@@ -325,11 +332,11 @@ export function describeSingleObstacle(
     case 'quorum':
       return readOnly('Pacemaker has no quorum', SHOW_STATUS);
     case 'quorumAfterFailure':
-      return readOnly('the other nodes would lose quorum', SHOW_VOTES_COMMAND);
+      return readOnly('the other nodes would lose quorum', SHOW_VOTES);
     case 'quorumUnknown':
       return readOnly(
         'it is unknown whether the other nodes would keep quorum (see CorosyncQuorumMarginUnknown)',
-        SHOW_VOTES_COMMAND,
+        SHOW_VOTES,
       );
     case 'locked':
       return readOnly(
@@ -508,12 +515,12 @@ export function describeSingleObstacle(
 function describeFailure(
   { name = '', detail = '', nodes = [], isRemoteConnection, onFail }: ResourceObstacle,
   verb: 'failed' | 'cannot run',
-): { text: string; firstStep: string } {
+): { text: string; firstStep: NextStep } {
   const evidence = `on ${formatList(nodes)}${detail && ` (${detail})`}`;
   if (isRemoteConnection) {
     return {
       text: `the connection to remote node ${name} failed ${evidence}`,
-      firstStep: wrapCommandInSsh(name, 'systemctl status pacemaker_remote'),
+      firstStep: { host: name, command: 'systemctl status pacemaker_remote' },
     };
   }
   // Without fencing, Pacemaker treats `fence` as `stop`.
@@ -525,7 +532,7 @@ function describeFailure(
 }
 
 /** Describes an obstacle whose next step only reads. */
-const readOnly = (text: string, firstStep: string) => ({ text, firstStep });
+const readOnly = (text: string, firstStep: NextStep) => ({ text, firstStep });
 
 /** The scheduler also takes a node for offline if only its Corosync runs. */
 function describeOfflineNodes(
@@ -542,8 +549,9 @@ function describeOfflineNodes(
       : `${formatList(pending)} run Corosync, but have not joined Pacemaker`;
   if (offline.length > 0)
     return readOnly(`${areOffline}, and ${haveNotJoined}`, SHOW_STATUS);
-  return readOnly(
-    haveNotJoined,
-    `${wrapCommandInSsh(first, 'systemctl status pacemaker')}   # to start it, see the runbook "Start Corosync"`,
-  );
+  return readOnly(haveNotJoined, {
+    host: first,
+    command:
+      'systemctl status pacemaker   # to start it, see the runbook "Start Corosync"',
+  });
 }

@@ -1,4 +1,4 @@
-import { SHOW_VOTES_COMMAND } from '../../model/problem.ts';
+import { SHOW_VOTES } from '../../model/next-step.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatReplicationStatusCommand } from './commands.ts';
 import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
@@ -67,7 +67,7 @@ interface SimulationInputs
 const UNKNOWN_QUORUM: GuestRecoveryBlocker = {
   kind: 'unknown',
   cause: 'the vote counts do not show whether the remaining nodes would keep quorum',
-  command: SHOW_VOTES_COMMAND,
+  command: SHOW_VOTES,
   isQuorumUnknown: true,
 };
 

@@ -1,4 +1,4 @@
-import { sh, wrapCommandInSsh } from '../../util/shell.ts';
+import { sh } from '../../util/shell.ts';
 import {
   formatLrmStatusCommand,
   formatStorageStatusCommand,
@@ -125,7 +125,10 @@ function diagnoseHaltedVm({
     return {
       cause:
         'the guest is paused (io-error), because its storage has failed or is full',
-      command: `${wrapCommandInSsh(node, sh`qm resume ${vmid}`)}   # resumes the guest. Repair its storage first`,
+      command: {
+        host: node,
+        command: sh`qm resume ${vmid}   # resumes the guest. Repair its storage first`,
+      },
     };
   if (condition === 'internal-error' || condition === 'guest-panicked')
     return {
@@ -153,6 +156,9 @@ function diagnoseFailedGuest({
     cause: mayLackDependency
       ? `${cause}. If ${node} lacks its local disks or devices, the guest must be moved back to its previous node`
       : cause,
-    command: `${wrapCommandInSsh(node, 'journalctl -u pve-ha-lrm --since -1h')}${SEE_GUEST_RUNBOOK}`,
+    command: {
+      host: node,
+      command: `journalctl -u pve-ha-lrm --since -1h${SEE_GUEST_RUNBOOK}`,
+    },
   };
 }

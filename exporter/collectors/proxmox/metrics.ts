@@ -1,4 +1,6 @@
+import { getLocalNodeName } from '../../corosync/config.ts';
 import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../../model/corosync-unreachable.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import {
@@ -18,6 +20,7 @@ import type {
   ProxmoxNode,
   ProxmoxState,
 } from './state.ts';
+import { getArmedWatchdogSeconds } from './watchdog.ts';
 
 /** The metrics of the Proxmox VE HA manager and of the guests on the local node. */
 export const proxmoxMetrics: readonly MetricDefinition<CorosyncStateWithProxmox>[] = [
@@ -41,6 +44,13 @@ export const proxmoxMetrics: readonly MetricDefinition<CorosyncStateWithProxmox>
       const state = getStateIfHaInUse(cluster);
       return state?.isManagerActive && !state.disarmed;
     },
+  },
+  {
+    name: 'proxmox_ha_watchdog_armed',
+    type: 'gauge',
+    help: 'Only while this node has no quorum, or its Corosync is down: 1 if its HA watchdog was armed in the last readable status, so that it resets the node, else 0.',
+    labelNames: ['node'],
+    read: readArmedWatchdog,
   },
   {
     name: 'proxmox_ha_lrm_up',
@@ -132,3 +142,14 @@ const listReadinessSamples = memoizeByIdentityAndDeepEquality(
   (readiness: readonly GuestFailoverReadiness[], node: string): readonly Sample[] =>
     readiness.map(({ guest, isReady }) => [{ guest, node }, isReady]),
 );
+
+/** /etc/pve can hang exactly when this matters, so the last status that could be read counts. */
+function readArmedWatchdog(cluster: CorosyncStateWithProxmox): readonly Sample[] {
+  const { up, outage = 'stopped', quorum, localId } = cluster;
+  const isDown = !up && !COROSYNC_UNREACHABLE_DESCRIPTIONS[outage].corosyncMayBeHealthy;
+  if (!isDown && quorum?.quorate !== false) return [];
+  const state = getStatusIfAvailable(cluster.proxmox) ?? cluster.lastProxmox;
+  if (!state?.nodes.some(({ id }) => id === localId)) return [];
+  const isArmed = getArmedWatchdogSeconds(state, localId) !== undefined;
+  return [[{ node: getLocalNodeName(cluster) }, isArmed]];
+}

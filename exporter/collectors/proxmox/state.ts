@@ -1,4 +1,5 @@
 import type { ComponentReading } from '../../model/component.ts';
+import type { NextStep } from '../../model/next-step.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { CorosyncState } from '../state.ts';
 
@@ -160,7 +161,7 @@ export interface CauseAndSuggestedCommand {
    * The shell command that the operator should run next, optionally with a trailing shell
    * comment.
    */
-  readonly command: string;
+  readonly command: NextStep;
 }
 
 /** The reason why a guest would not start on another node if its own node failed. */

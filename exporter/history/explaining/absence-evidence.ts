@@ -327,9 +327,8 @@ function hasExecutorRestarted(
 const hasOnFailFence = (event: ClusterEvent): boolean =>
   event.kind === 'failed' && event.causesFencing === true;
 
-/** Events that were stored before format 3 have no `task`, but the reason has always begun with it. */
 const isFailedStop = (event: ClusterEvent): boolean =>
-  event.kind === 'failed' && event.reason.startsWith('stop:');
+  event.kind === 'failed' && event.task === 'stop';
 
 /** Returns the first resource whose last operation before a fencing is a failure of the given kind. */
 function findUnrecoveredResource(

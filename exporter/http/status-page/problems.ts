@@ -2,7 +2,6 @@ import { findReportedAbsence, reportsAbsentNode } from '../../health/consequence
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { explainAbsence } from '../../model/absence.ts';
-import { describeAbsence } from '../../model/absence-text.ts';
 import {
   createAlertProgressFinder,
   describeAlertProgress,
@@ -23,6 +22,7 @@ export function renderHealthSummary(
   {
     level,
     title,
+    titleSource,
     text,
     worst,
     otherProblems,
@@ -62,9 +62,9 @@ export function renderHealthSummary(
 ${isAboutAbsence && text && html`<p>${text}</p>`}
 ${
   worst &&
-  html`<p>${worst.title !== title && html`<b>${worst.title}</b> `}${renderAlert(worst)}</p>
+  html`<p>${titleSource !== 'worst' && html`<b>${worst.title}</b> `}${renderAlert(worst)}</p>
 <p>${worst.impact}</p>
-<p>${describeCauseBelowHeadline(worst, title, state)}</p>
+<p>${describeCauseBelowHeadline(worst, titleSource, state)}</p>
 <p>${worst.command && html`Next step: ${renderCommand(worst.command)}`}</p>${renderConsequences(worst)}`
 }
 ${!isAboutAbsence && text && html`<p>${text}</p>`}
@@ -80,15 +80,17 @@ const getElementId = ({ checkId, problems: [first] }: GroupedProblemsMessage): s
 /** If the headline already says how a node left, only the time and the evidence remain to be said. */
 function describeCauseBelowHeadline(
   { cause, problems: [first] }: GroupedProblemsMessage,
-  headline: string,
+  titleSource: HealthSummary['titleSource'],
   state: ClusterState,
 ): string {
+  // A headline about several nodes does not say how this one left.
+  const isInHeadline =
+    titleSource === 'absence' && state.problems.filter(reportsAbsentNode).length === 1;
   const absence =
-    first && reportsAbsentNode(first) && findReportedAbsence(first, state);
-  if (absence && cause === describeAbsence(absence, state.time)) {
-    const { describe, detail } = explainAbsence(absence);
-    if (headline === describe(absence.node.name))
-      return `Out of the cluster since ${formatShortTime(absence.time, state.time)}${detail ? ` (${detail})` : ''}.`;
+    isInHeadline && first?.isCauseOnlyAbsence && findReportedAbsence(first, state);
+  if (absence) {
+    const { detail } = explainAbsence(absence);
+    return `Out of the cluster since ${formatShortTime(absence.time, state.time)}${detail ? ` (${detail})` : ''}.`;
   }
   return cause ? `Cause: ${cause}.` : '';
 }

@@ -86,7 +86,7 @@ test("the exporter on a guest's own node decides whether its replication works",
     });
     return { ...listServices(cluster)?.[0]?.status, problems: listProblemIds(cluster) };
   };
-  const command = 'ssh node2 pvesr status';
+  const command = { host: 'node2', command: 'pvesr status' };
   expect(evaluate([])).toMatchObject({ level: 'good', problems: [] });
   expect(evaluate(['vm:100'])).toMatchObject({
     level: 'warning',
@@ -138,7 +138,9 @@ test('an unchanged scrape reuses the services, problems and samples of 1,000 gue
   const scrape = (): readonly unknown[] => {
     const corosync = buildCluster();
     const cluster = { ...corosync, ...reader.report(corosync).state };
-    const perGuest = proxmoxCollector.metrics.filter(({ labelNames }) => labelNames);
+    const perGuest = proxmoxCollector.metrics.filter(({ labelNames }) =>
+      labelNames?.includes('guest'),
+    );
     return [
       listServices(cluster),
       ...runChecks([proxmoxCollector], cluster, { services: [], nodes: [] }).failing,

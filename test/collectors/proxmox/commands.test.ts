@@ -33,13 +33,15 @@ const verifiedCommands: Readonly<Record<string, { effect: string; warning?: RegE
   };
 
 const listFiles = (directory: string): string[] =>
-  readdirSync(directory, { withFileTypes: true })
+  readdirSync(directory, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
-    .map(({ name }) => join(directory, name));
+    .map(({ parentPath, name }) => join(parentPath, name));
 
 const files = [
-  ...['exporter/collectors/proxmox', 'docs', 'config'].flatMap(listFiles),
-  ...listFiles('exporter/corosync').filter((path) => path.endsWith('.md')),
+  ...['exporter/collectors/proxmox', 'config'].flatMap(listFiles),
+  ...['docs', 'exporter/collectors/corosync']
+    .flatMap(listFiles)
+    .filter((path) => path.endsWith('.md')),
 ];
 
 /** Finds the ha-manager commands in a text, each with its section and what follows it. */
@@ -49,7 +51,7 @@ function findHaCommands(text: string): { command: string; around: string }[] {
   );
   return Array.from(found, ({ 1: command = '', index }) => ({
     command: command
-      .replace(/vm:100|\$\{id\}/, 'ID')
+      .replace(/vm:100|\$\{id\}|\{\{ item.name \| quote \}\}/, 'ID')
       .replace(/\$\(hostname(?: -s)?\)/, 'NODE')
       .trim(),
     around: `${text.slice(0, index).split(/^## /m).at(-1)}${text.slice(index, index + 300)}`,

@@ -365,6 +365,7 @@ test("CorosyncQuorumLost has the latest cause, also at a second loss and after t
       ...EVALUATES,
       [CHECK]: 1,
       [`corosync_health_check_info{check="${ISOLATED}",state="firing",cause="${cause}",command="${command}"}`]: 1,
+      ...(command === 'ip link' && { corosync_link_local_fault: 1 }),
     });
   const changed = until(30, explained('a'), explained('b'));
   const reset = until(60, explained('a'), poweredOff);
@@ -387,10 +388,10 @@ test("CorosyncQuorumLost has the latest cause, also at a second loss and after t
   const { impact, runbook_url } =
     RULES.find(({ alert }) => alert === LOST)?.annotations ?? {};
   const exp_alerts = [
-    ['again', 'b', 'node1: ping'],
-    ['changed', 'b', 'node1: ping'],
-    ['reset', 'a', 'node1: ping'],
-    ['own', 'c', 'node2: ip link'],
+    ['again', 'node1 reports: b', 'node1: ping'],
+    ['changed', 'node1 reports: b', 'node1: ping'],
+    ['reset', 'node1 reports: a', 'node1: ping'],
+    ['own', 'node2 reports: c', 'node2: ip link'],
   ].map(([cluster, cause, step]) => ({
     exp_labels: {
       cluster,

@@ -78,17 +78,24 @@ export function* findCorosyncDown(
     return;
   }
   if (up) return;
-  const { explanation, command } =
+  const { explanation, command, isOnlyAbsence }: StopExplanation =
     (outage === 'stopped' && explainStop(state)) || general;
   yield createProblem(
     general.corosyncMayBeHealthy ? check.inaccessible : check.unresponsive,
     { node },
     {
       cause: addReset(explanation),
+      isCauseOnlyAbsence: isOnlyAbsence && !reset,
       command,
       lastStopEndedAt: isStopped(state) ? Infinity : findEndOfLastStop(state),
     },
   );
+}
+
+interface StopExplanation {
+  readonly explanation: string;
+  readonly command: string;
+  readonly isOnlyAbsence?: boolean;
 }
 
 function explainStop({
@@ -97,7 +104,7 @@ function explainStop({
   localNodeName,
   events,
   time,
-}: Inputs): { readonly explanation: string; readonly command: string } | undefined {
+}: Inputs): StopExplanation | undefined {
   if (offlineNode?.lacksConfigFile && offlineNode.wasMember)
     return {
       explanation: `Corosync is stopped, and the exporter finds no ${COROSYNC_CONF_PATH}, although ${localNodeName} has been in a cluster`,
@@ -119,7 +126,11 @@ function explainStop({
       command: start,
     };
   return absence?.kind === 'shutDown'
-    ? { explanation: describeAbsence(absence, time), command: start }
+    ? {
+        explanation: describeAbsence(absence, time),
+        command: start,
+        isOnlyAbsence: true,
+      }
     : undefined;
 }
 

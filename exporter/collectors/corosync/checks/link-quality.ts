@@ -12,7 +12,7 @@ import {
 import {
   createProblem,
   type Problem,
-  type ProblemCauseCommandAndOptions,
+  type ProblemDetails,
 } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
@@ -59,7 +59,7 @@ export function* findDegradedLinks(
   state: Inputs,
   variants: Variants,
   kind: LinkQualityFaultKind,
-  explain: (fault: LinkQualityFault) => ProblemCauseCommandAndOptions,
+  explain: (fault: LinkQualityFault) => ProblemDetails,
 ): Iterable<Problem> {
   for (const fault of state.linkFaults.filter((each) => each.kind === kind)) {
     const { link, location } = fault;
@@ -155,7 +155,7 @@ export const CorosyncNetworkTrouble = linkQualityChecks.defineVariants(
 export function explainUnstableLink(
   state: InputsWithReports,
   fault: LinkQualityFault,
-): ProblemCauseCommandAndOptions {
+): ProblemDetails {
   const { location } = fault;
   const hasSpare = hasWorkingSpareLink(state, fault);
   const culprits = listCulprits(location);
@@ -239,7 +239,7 @@ export const CorosyncLinkSlow = linkQualityChecks.defineVariants(
 export function explainSlowLink(
   state: Inputs & { readonly latencyLimit: LinkLatencyLimit },
   { link, pairs }: LinkQualityFault,
-): ProblemCauseCommandAndOptions {
+): ProblemDetails {
   const { seconds, source } = state.latencyLimit;
   const reason =
     source === 'proxmox'
@@ -311,7 +311,7 @@ export const CorosyncLinkMtuMismatch = linkQualityChecks.defineVariants(
 export function explainSmallMtu(
   state: InputsWithReports,
   { link, location, pairs }: LinkQualityFault,
-): ProblemCauseCommandAndOptions {
+): ProblemDetails {
   const smallest = Math.min(
     ...pairs.map(({ quality }) => quality.mtuBytes ?? Infinity),
   );

@@ -26,7 +26,7 @@ import {
 import {
   createProblem,
   type Problem,
-  type ProblemCauseCommandAndOptions,
+  type ProblemDetails,
 } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
@@ -163,8 +163,8 @@ export function leadWithLinkState(
     'configuration' | 'events' | 'time' | 'localId' | 'links' | 'localLinkFaults'
   >,
   node: Node,
-  departure: ProblemCauseCommandAndOptions,
-): ProblemCauseCommandAndOptions {
+  departure: ProblemDetails,
+): ProblemDetails {
   // After a clean stop, knet needs up to one token timeout to notice that a link is down.
   const awayMs = state.time - (findOpenAbsence(node.id, state.events)?.time ?? 0);
   const areLinksNewer = awayMs > 1000 * (state.configuration?.tokenTimeoutSeconds ?? 0);
@@ -172,6 +172,7 @@ export function leadWithLinkState(
     return {
       ...departure,
       cause: `${node.name} is connected, but not in the membership; ${departure.cause}`,
+      isCauseOnlyAbsence: false,
       command: 'journalctl -u corosync -n 30',
     };
   return wasShutDownCleanly(node.id, state)
@@ -182,7 +183,7 @@ export function leadWithLinkState(
 function explainMissingNode(
   node: Node,
   { events, localId, time }: MissingNodeInputs,
-): ProblemCauseCommandAndOptions {
+): ProblemDetails {
   const absence = findOpenAbsence(node.id, events);
   if (absence === undefined)
     return {
@@ -203,6 +204,7 @@ function explainMissingNode(
     };
   return {
     cause: describeAbsence(absence, time),
+    isCauseOnlyAbsence: true,
     command: suggestCommandForAbsence(absence, localId),
   };
 }

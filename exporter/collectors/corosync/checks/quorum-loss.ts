@@ -9,6 +9,7 @@ import { wasShutDownCleanly } from '../../../model/absence-lookup.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
 import { CheckList } from '../../../model/check-finder.ts';
 import { isNodeReachable } from '../../../model/link.ts';
+import type { NextStep } from '../../../model/next-step.ts';
 import type { Node } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
@@ -55,7 +56,7 @@ interface Diagnosis {
   readonly evidence?: string;
   /** The evidence is a fault of the local node, which matters more than the votes. */
   readonly isLocal?: boolean;
-  readonly command: string;
+  readonly command: NextStep;
 }
 
 /** The nodes outside the local partition, by what is known about how they left. */

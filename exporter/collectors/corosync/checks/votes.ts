@@ -20,13 +20,13 @@ import {
 import { wasShutDownCleanly } from '../../../model/absence-lookup.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
 import { CheckList } from '../../../model/check-finder.ts';
+import { SHOW_VOTES } from '../../../model/next-step.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
 import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
 import {
   createProblem,
   type Problem,
-  type ProblemCauseCommandAndOptions,
-  SHOW_VOTES_COMMAND,
+  type ProblemDetails,
 } from '../../../model/problem.ts';
 import type { ResourceManagerState } from '../../../model/service.ts';
 import { sh } from '../../../util/shell.ts';
@@ -69,7 +69,7 @@ export const CorosyncQdeviceNotVoting = voteChecks.define({
 /** Returns the cause and the next step for a quorum device that does not vote. */
 export function explainMissingQdeviceVote(
   votes: VotequorumInfo,
-): Pick<ProblemCauseCommandAndOptions, 'command'> & { readonly cause: string } {
+): Pick<ProblemDetails, 'command'> & { readonly cause: string } {
   if (!hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
     return {
       cause: 'corosync-qdevice is not registered with Corosync',
@@ -120,11 +120,7 @@ export function* findLowExpectedVotes(
   const blocksRebootOf = nodes
     .filter(({ votes }) => expectedVotes > 0 && votes >= countMajority(expectedVotes))
     .map(({ name }) => name);
-  yield createProblem(
-    check,
-    {},
-    { cause, command: SHOW_VOTES_COMMAND, blocksRebootOf },
-  );
+  yield createProblem(check, {}, { cause, command: SHOW_VOTES, blocksRebootOf });
 }
 
 function explainLowQuorum(
@@ -201,7 +197,7 @@ export function* findNodesNeededForQuorum(
       : votes.nodeExpectedVotes - getNodeVotes(state, node.id) >= votes.quorum;
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
-      command: SHOW_VOTES_COMMAND,
+      command: SHOW_VOTES,
       forSeconds: canHaveMargin ? undefined : Infinity,
       blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
       owners: [node.name],
@@ -245,7 +241,7 @@ export function* findNodesWithUnknownMargin(
     if (keepsQuorumWithoutNode(state, node.id) !== undefined) continue;
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: explainUnknownMargin(state, node.id),
-      command: SHOW_VOTES_COMMAND,
+      command: SHOW_VOTES,
       owners: [node.name],
     });
   }

@@ -3,6 +3,7 @@ import type { MetricDefinition, Sample } from '../../../model/metric.ts';
 import { getNodeMetricLabels, type Node } from '../../../model/node.ts';
 import { memoizeByObjectIdentity } from '../../../util/memoize.ts';
 import type { CorosyncState } from '../../state.ts';
+import { findIsolatingFault } from '../checks/own-network.ts';
 
 /** The labels of a node's links, by link number. The registry skips identical labels. */
 const getLabelCache = memoizeByObjectIdentity((_: Node): Sample[0][] => []);
@@ -63,6 +64,12 @@ export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: 'Number of times that the link went down since Corosync started.',
     labelNames: ['node_id', 'node', 'link'],
     read: ({ links }) => links?.map((link) => [getLinkLabels(link), link.downCount]),
+  },
+  {
+    name: 'corosync_link_local_fault',
+    type: 'gauge',
+    help: '1 while no link reaches another node, and a network interface or address of this node is down or missing, else absent.',
+    read: (state) => findIsolatingFault(state) && 1,
   },
   {
     name: 'corosync_ring_faulty',

@@ -1,7 +1,8 @@
 import type { CheckDefinition } from '../../../model/check.ts';
 import { CheckList } from '../../../model/check-finder.ts';
+import type { NextStep } from '../../../model/next-step.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
+import { sh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
@@ -26,7 +27,7 @@ import type { PacemakerCheckInputs } from './inputs.ts';
 /** The checks of nodes that are unclean, removed or shutting down, and of the DC. */
 export const nodeChecks = new CheckList<PacemakerCheckInputs>();
 
-type Advice = { readonly cause: string; readonly command: string };
+type Advice = { readonly cause: string; readonly command: NextStep };
 
 function advise(cause: ResourceObstacle): Advice {
   const { text, command } = explainObstacleWithNextStep(cause);
@@ -155,7 +156,7 @@ function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
   if (!state.fencingEnabled) {
     return {
       cause: `Pacemaker has no report of what runs on ${node}`,
-      command: wrapCommandInSsh(node, 'systemctl status pacemaker'),
+      command: { host: node, command: 'systemctl status pacemaker' },
     };
   }
   if (listFenceDevices(state).length === 0 && !state.watchdogFencing)
@@ -200,7 +201,7 @@ export const findJoiningNodeProblems = (
         { node },
         {
           cause: `Pacemaker runs on ${node}, but crm_mon shows the node as pending`,
-          command: wrapCommandInSsh(node, 'journalctl -u pacemaker -n 20'),
+          command: { host: node, command: 'journalctl -u pacemaker -n 20' },
         },
       ),
     );

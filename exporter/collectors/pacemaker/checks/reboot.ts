@@ -1,4 +1,5 @@
 import { CheckList } from '../../../model/check-finder.ts';
+import type { NextStep } from '../../../model/next-step.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { memoizeFinder } from '../../component-checks.ts';
@@ -228,7 +229,7 @@ function reportRisk(
   const report = (
     variant: 'remainsDown' | 'degraded',
     cause: string,
-    command: string,
+    command: NextStep,
   ): Problem =>
     createProblem(
       variants[variant],

@@ -1,9 +1,6 @@
 import { CheckList } from '../../../model/check-finder.ts';
-import {
-  createProblem,
-  type Problem,
-  SHOW_VOTES_COMMAND,
-} from '../../../model/problem.ts';
+import { showsVotes } from '../../../model/next-step.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
@@ -196,11 +193,10 @@ function findServiceProblem(
       return createProblem(
         PacemakerFailoverNotReady,
         { resource, node: node ?? '' },
-        // A peer's prediction has no kind of cause, only its next step.
         {
           ...details,
           forSeconds,
-          followsFromQuorumLoss: command === SHOW_VOTES_COMMAND,
+          followsFromQuorumLoss: showsVotes(command),
           rebootRefusal: status.mayPass ? { permanent: false } : undefined,
         },
       );

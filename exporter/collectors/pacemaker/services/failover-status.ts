@@ -1,6 +1,7 @@
+import { formatNextStep } from '../../../model/next-step.ts';
 import type { FailoverBlocker } from '../../../model/service.ts';
 import { memoizeByObjectIdentity } from '../../../util/memoize.ts';
-import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
+import { sh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import type { ComponentStatusReadResult } from '../../collector.ts';
 import { explainObstacleWithNextStep, SEE_DATABASE_RUNBOOK } from '../causes.ts';
@@ -128,7 +129,7 @@ function explainMissingPrediction(
   if (node !== undefined) {
     return {
       reason: `no exporter reports from ${formatList(withoutExporter)}`,
-      command: wrapCommandInSsh(node, 'systemctl status corosync-exporter'),
+      command: { host: node, command: 'systemctl status corosync-exporter' },
       lacksPeerReport: true,
     };
   }
@@ -208,8 +209,8 @@ export function findUncertainFencing(
   const { text: reason, command } = explainObstacleWithNextStep(cause);
   const rebootNextStep =
     cause.kind === 'fencingFailed'
-      ? command
-      : `${command}   # ${cause.name} needs a pcmk_host_list: see "Permanent refusals" in the manual`;
+      ? formatNextStep(command)
+      : `${formatNextStep(command)}   # ${cause.name} needs a pcmk_host_list: see "Permanent refusals" in the manual`;
   return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
 }
 

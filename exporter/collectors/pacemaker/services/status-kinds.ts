@@ -1,3 +1,5 @@
+import type { NextStep } from '../../../model/next-step.ts';
+
 /**
  * The possible conditions of a Pacemaker service, such as stopped, starting or ready to fail
  * over. The condition determines the text on the status page, and which health check fails.
@@ -40,7 +42,7 @@ export interface PacemakerServiceStatus {
   readonly pinnedNodes?: readonly string[];
   /** Why the service is in this condition, as a clause without a final period. */
   readonly reason?: string;
-  readonly command?: string;
+  readonly command?: NextStep;
   /** The ID of the fence device that is unusable, and so prevents a failover. */
   readonly device?: string | undefined;
   /**

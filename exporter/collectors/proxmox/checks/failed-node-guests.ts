@@ -2,7 +2,7 @@ import { hasLeftUnexpectedly } from '../../../model/absence-lookup.ts';
 import type { CheckDefinition } from '../../../model/check.ts';
 import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
+import { sh } from '../../../util/shell.ts';
 import { formatList, pluralize } from '../../../util/text.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
@@ -103,7 +103,7 @@ export function* findGuestsNotRestartedAfterNodeFailure(
       { node: name },
       {
         cause: `${name} is back after it left unexpectedly${finding}`,
-        command: wrapCommandInSsh(name, 'journalctl -b -u pve-guests'),
+        command: { host: name, command: 'journalctl -b -u pve-guests' },
       },
     );
   }

@@ -3,7 +3,7 @@ import { CheckList } from '../../../model/check-finder.ts';
 import {
   createProblem,
   type Problem,
-  type ProblemCauseCommandAndOptions,
+  type ProblemDetails,
 } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
@@ -96,7 +96,7 @@ export function* findNodesOutOfService(
 function explainOutOfService(
   { name, state }: ProxmoxNode,
   { input, blockers }: GuestFailoverPredictions,
-): ProblemCauseCommandAndOptions {
+): ProblemDetails {
   // An LRM that is stopped or restarted leaves its guests running, in the freeze state.
   const stuck = input.guests
     .filter((guest) => state !== 'restart' && guest.state !== 'freeze')

@@ -1,7 +1,6 @@
 import type { CheckDefinition } from '../../../model/check.ts';
 import { CheckList } from '../../../model/check-finder.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList, pluralize } from '../../../util/text.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../inhibitors.ts';
@@ -84,7 +83,7 @@ export function* findSilentPvestatds(
       { node: name },
       {
         cause: 'pvestatd has sent no status for more than 60 s',
-        command: wrapCommandInSsh(name, 'systemctl status pvestatd'),
+        command: { host: name, command: 'systemctl status pvestatd' },
         // HA could move guests to this node, whose storages are unknown.
         blocksRebootOf: isHaInUse(state) ? 'others' : [],
       },
