@@ -179,7 +179,7 @@ export interface Database {
  *
  * - 'current': the instance is still failed, or the resource has not served its clients since.
  * - 'dormant': the resource has served without the instance, whose restart revives the failure.
- * - 'recovered': the instance has worked again, or is assumed to have.
+ * - 'recovered': the instance has worked again, is assumed to have, or the operator keeps it stopped.
  */
 export type FailureStage = 'current' | 'dormant' | 'recovered';
 

@@ -1,13 +1,19 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { findResourceById } from '../../../exporter/collectors/pacemaker/lookup.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { parseRebootSimulation } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import { assignFailuresToOutages } from '../../../exporter/collectors/pacemaker/reading/outage-failures.ts';
+import { hasCurrentFailure } from '../../../exporter/collectors/pacemaker/resource-status.ts';
 import type {
   PacemakerResource,
   PacemakerState,
   ResourceInstance,
 } from '../../../exporter/collectors/pacemaker/state.ts';
-import { buildPacemaker, buildResource } from '../../support/states.ts';
+import {
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../../support/states.ts';
 import { assess, findStatus, formatIdentity } from './assess.ts';
 import { readRecordedXml } from './situation.ts';
 
@@ -100,6 +106,30 @@ describe('beside an instance that serves the clients', () => {
     const restarting = buildState({ active: [primary], starting: ['node2'] });
     expect(listIdentities(stopped, restarting)).toEqual(DEGRADED);
   });
+
+  const ban = { id: 'cli-ban-db', resource: 'db-clone', node: 'node2' };
+  const withNode2 = (node: object) => ({
+    nodes: [buildPacemakerNode(1), buildPacemakerNode(2, node)],
+  });
+  test.each([
+    ['a standby', withNode2({ standby: true }), false],
+    ["an operator's ban", { bans: [ban] }, false],
+    ['on-fail=standby', withNode2({ standby: true, standbyOnFail: true }), true],
+    ['a ban of the promoted role', { bans: [{ ...ban, promotedOnly: true }] }, true],
+    ["a rule's ban", { bans: [{ ...ban, id: 'db-connectivity' }] }, true],
+  ])(
+    'after %s, only a start that retries revives a recent failure',
+    (_, changes, expected) => {
+      vi.setSystemTime(NOW);
+      const stopped = {
+        ...buildState({ active: [primary], failed: false }),
+        ...changes,
+      };
+      const starting = buildState({ active: [primary], starting: ['node2'] });
+      const state = assignFailuresToOutages(starting, assignFailuresToOutages(stopped));
+      expect(hasCurrentFailure(findResourceById(state, 'db'), state)).toBe(expected);
+    },
+  );
 
   test('a failure that on-fail=ignore covers refuses only the reboots of the working instances', () => {
     const active = [primary, { ...failedReplica, failureIgnored: true }];

@@ -1,6 +1,9 @@
 import {
+  findNodeByName,
   findResourceById,
   isAmongFailures,
+  isCommandLineBan,
+  listBans,
   listFailures,
   listResourceEvents,
 } from '../lookup.ts';
@@ -71,7 +74,22 @@ function advanceStage(
   // An outage revives no failure, and ends none.
   if (stage === 'recovered' || isResourceUnavailable(resource)) return stage;
   if (listFailedNodes(resource, state).includes(node)) return 'current';
-  return resource.active.some((each) => each.node === node) ? 'recovered' : 'dormant';
+  if (resource.active.some((each) => each.node === node)) return 'recovered';
+  // The next start is then planned, and no retry. A restarted exporter may have missed the recovery.
+  return isKeptOffByOperator(resource, node, state) ? 'recovered' : 'dormant';
+}
+
+/** Whether the operator has put a node in standby, or has banned the resource from it. */
+function isKeptOffByOperator(
+  resource: PacemakerResource,
+  nodeName: string,
+  state: PacemakerState,
+): boolean {
+  const node = findNodeByName(state, nodeName);
+  if (node?.standby && !node.standbyOnFail) return true;
+  return listBans(state, resource).some(
+    (ban) => ban.node === nodeName && !ban.promotedOnly && isCommandLineBan(ban),
+  );
 }
 
 /** Judges a failure that the exporter sees for the first time, as after its own start, by its age. */
