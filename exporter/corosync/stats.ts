@@ -50,7 +50,7 @@ export class CmapStatsReader {
     await this.#connection.track(key, CmapTrack.CMAP_TRACK_MODIFY);
     const value = await this.get(key);
     // A notification that has arrived in the meantime is newer.
-    if (!this.#trackedValues.has(key)) this.#trackedValues.set(key, value);
+    this.#trackedValues.getOrInsert(key, value);
     return this.#trackedValues.get(key);
   }
 

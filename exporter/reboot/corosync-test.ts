@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, readFile, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { COROSYNC_CONF_PATH } from '../collectors/corosync/checks/commands.ts';
@@ -45,22 +45,19 @@ async function testSilentCopy(
   text: string,
   timeoutMs: number,
 ): Promise<CorosyncTestResult | undefined> {
-  const directory = await mkdtemp(join(tmpdir(), 'corosync-exporter-'));
-  try {
-    const copy = join(directory, 'corosync.conf');
-    await writeFile(copy, redirectLogToStderr(text), 'latin1');
-    // Corosync looks for this directory beside the file.
-    await symlink(join(dirname(path), 'uidgid.d'), join(directory, 'uidgid.d'));
-    const result = await runTest(copy, timeoutMs);
-    return result?.outcome === 'rejected'
-      ? {
-          ...result,
-          message: result.message.replaceAll(directory, () => dirname(path)),
-        }
-      : result;
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  await using temporary = await mkdtempDisposable(join(tmpdir(), 'corosync-exporter-'));
+  const directory = temporary.path;
+  const copy = join(directory, 'corosync.conf');
+  await writeFile(copy, redirectLogToStderr(text), 'latin1');
+  // Corosync looks for this directory beside the file.
+  await symlink(join(dirname(path), 'uidgid.d'), join(directory, 'uidgid.d'));
+  const result = await runTest(copy, timeoutMs);
+  return result?.outcome === 'rejected'
+    ? {
+        ...result,
+        message: result.message.replaceAll(directory, () => dirname(path)),
+      }
+    : result;
 }
 
 /** Keeps the line numbers, invalid values and `logfile`, which Corosync must be able to open. */

@@ -113,7 +113,7 @@ function createLastNodeFinder({
   const lastPrimaries = new Map<string, string>();
   for (const event of events) {
     if (event.kind === 'started' || event.kind === 'stopped')
-      lastNodes.set(event.resource, lastNodes.get(event.resource) ?? event.node);
+      lastNodes.getOrInsert(event.resource, event.node);
     if (event.kind === 'promoted' || event.kind === 'demoted')
       lastPrimaries.set(
         event.resource,

@@ -16,10 +16,7 @@ export function groupByKeys<Item, Key = string>(
   const groups = new Map<Key, Item[]>();
   for (const item of items) {
     for (const key of getKeys(item)) {
-      if (key === undefined) continue;
-      const group = groups.get(key);
-      if (group) group.push(item);
-      else groups.set(key, [item]);
+      if (key !== undefined) groups.getOrInsertComputed(key, () => []).push(item);
     }
   }
   return groups;

@@ -23,10 +23,7 @@ export function memoizeByObjectIdentity<Snapshot extends object, Result>(
   compute: (snapshot: Snapshot) => Result,
 ): (snapshot: Snapshot) => Result {
   const results = new WeakMap<Snapshot, Result>();
-  return (snapshot) => {
-    if (!results.has(snapshot)) results.set(snapshot, compute(snapshot));
-    return results.get(snapshot) as Result;
-  };
+  return (snapshot) => results.getOrInsertComputed(snapshot, compute);
 }
 
 /**

@@ -61,8 +61,7 @@ export const listAntiAffinityGroups = (
   [...new Set(group.separations.flat())].filter((other) => other !== group);
 
 function ensureGroup(groups: Map<string, MutableGroup>, id: string): MutableGroup {
-  const group = groups.get(id) ?? { guests: [id], separations: [] };
-  groups.set(id, group);
+  const group = groups.getOrInsert(id, { guests: [id], separations: [] });
   return group;
 }
 
@@ -107,10 +106,10 @@ function assignNodeRules(
   for (const rule of rules)
     for (const id of rule.guests) {
       const group = groups.get(id);
-      if (!byGuest.has(id)) byGuest.set(id, rule);
+      byGuest.getOrInsert(id, rule);
       if (group && !byGroup.has(group)) byGroup.set(group, rule);
     }
   for (const [group, rule] of byGroup)
-    for (const id of group.guests) if (!byGuest.has(id)) byGuest.set(id, rule);
+    for (const id of group.guests) byGuest.getOrInsert(id, rule);
   return byGuest;
 }

@@ -48,11 +48,13 @@ export class AffinityGroupGuestCountsByNode {
   }
 
   #change(group: ColocatedGuestGroup, node: string, delta: number): void {
-    const counts = this.#counts.get(group) ?? new Map(this.getCounts(group));
+    const counts = this.#counts.getOrInsertComputed(
+      group,
+      () => new Map(this.getCounts(group)),
+    );
     const count = (counts.get(node) ?? 0) + delta;
     if (count > 0) counts.set(node, count);
     else counts.delete(node);
-    this.#counts.set(group, counts);
   }
 }
 

@@ -151,7 +151,7 @@ function continuesIncident(
       (fault) => isNodeDeparture(fault) && (fault.until ?? Infinity) < event.time,
     ) &&
     !(event.kind === 'failed' && hasRecoveredByResource.has(event.resource)) &&
-    [...hasRecoveredByResource.values()].every(Boolean);
+    hasRecoveredByResource.values().every(Boolean);
   return !isSecondOutage;
 }
 

@@ -35,7 +35,7 @@ export function countEventsOfFinishedWork(
     // A resource that stays stopped was meant to, or was an unpromoted instance.
     if (isLastForAWhile) stoppedResources.clear();
     const isOver =
-      [...offlineUntilByNodeId.values()].every((until) => until < event.time) &&
+      offlineUntilByNodeId.values().every((until) => until < event.time) &&
       stoppedResources.size === 0 &&
       (isLastForAWhile ? isPlanned(event) || endsWork(event) : endsWork(event));
     const isLinkBack = event.kind === 'links' && event.connected && count === index;

@@ -48,9 +48,7 @@ export class AlertPeriodRecorder {
         this.#open(key, alert, formatProblemSummary(alert));
         activeKeys.add(key);
       } else {
-        const unnamed = unnamedByCheck.get(check.id) ?? [];
-        unnamed.push(alert);
-        unnamedByCheck.set(check.id, unnamed);
+        unnamedByCheck.getOrInsert(check.id, []).push(alert);
       }
     }
     for (const [checkId, unnamed] of unnamedByCheck) {

@@ -67,9 +67,9 @@ export class ObservedEventRecorder {
     const earliest = this.#lastServiceReportAt - CLOCK_SKEW_TOLERANCE_MS;
     const now = Date.now();
     this.#lastServiceReportAt = now;
-    const hasSlowClock = [...this.peerClocks.offsetsByBootId.values()].some(
-      (offsetMs) => offsetMs < -SLOW_CLOCK_LAG_MS,
-    );
+    const hasSlowClock = this.peerClocks.offsetsByBootId
+      .values()
+      .some((offsetMs) => offsetMs < -SLOW_CLOCK_LAG_MS);
     this.#import(events, (event) => {
       const isPlausible =
         event.time < now + CLOCK_SKEW_TOLERANCE_MS &&

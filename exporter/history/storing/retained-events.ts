@@ -125,10 +125,7 @@ export class SizeLimitedEventCollection {
   #limitResourceEvents(newId: string, resourceId: string, event: ClusterEvent): void {
     const isFailure = getEventImportance(event) >= PROTECTED_IMPORTANCE;
     (isFailure ? this.#failureIds : this.#transitionIds).add(newId);
-    const ownIds = (this.#idsByResource.get(resourceId) ?? new Set<string>()).add(
-      newId,
-    );
-    this.#idsByResource.set(resourceId, ownIds);
+    const ownIds = this.#idsByResource.getOrInsert(resourceId, new Set()).add(newId);
     if (ownIds.size > MAX_EVENTS_PER_RESOURCE) this.#evictOldest(ownIds, resourceId);
     if (
       this.#transitionIds.size + this.#failureIds.size <=

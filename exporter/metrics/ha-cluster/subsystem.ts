@@ -41,9 +41,7 @@ export function collectSeries(
   produce((name, labels, value) => {
     count += 1;
     if (count > MAX_SERIES || Number.isNaN(value)) return;
-    const samples = samplesByMetric.get(name) ?? [];
-    samples.push([labels, value]);
-    samplesByMetric.set(name, samples);
+    samplesByMetric.getOrInsert(name, []).push([labels, value]);
   });
   if (count <= MAX_SERIES) return samplesByMetric;
   if (!hasLoggedLimit)

@@ -325,7 +325,7 @@ export class RebootLock {
   ): Promise<RebootRefusal | undefined> {
     const replies = new Map<number, RebootVerdict>();
     const findMissing = () => members.find((id) => !replies.has(id));
-    const isRefused = () => [...replies.values()].some(isFinalRefusal);
+    const isRefused = () => replies.values().some(isFinalRefusal);
     const { requestId, nodeId } = request;
     this.#openRequests.set(requestId, { nodeId, judge, details: new Map(), replies });
     const until = performance.now() + REPLY_TIMEOUT_MS;

@@ -15,9 +15,9 @@ export function defineMetricsForStatsMapKeys({
   for (const [key, value] of Object.entries(stats)) {
     const [, nodeId, link] = LINK_IN_KEY.exec(key) ?? [];
     const name = `corosync_${key.replace(LINK_IN_KEY, '.').replace(/\W/g, '_')}`;
-    const samples = samplesByName.get(name) ?? [];
-    samples.push([nodeId && link ? { node_id: nodeId, link } : {}, value]);
-    samplesByName.set(name, samples);
+    samplesByName
+      .getOrInsert(name, [])
+      .push([nodeId && link ? { node_id: nodeId, link } : {}, value]);
   }
   return Array.from(samplesByName, ([name, samples]) => ({
     name,

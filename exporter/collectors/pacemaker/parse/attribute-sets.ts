@@ -45,7 +45,7 @@ export function mergeAttributeSets(sets: readonly XmlElement[]): NameValuePairs 
     if (!name || typeof value !== 'string') continue;
     // Pacemaker lets "#default" remove the value of a preferred set, but not hide that of another.
     if (value.toLowerCase() === '#default') values.delete(name);
-    else if (!values.has(name)) values.set(name, value);
+    else values.getOrInsert(name, value);
   }
   for (const set of sets.filter((each) => findChild(each, 'rule')))
     for (const { attributes } of listChildren(set, 'nvpair'))

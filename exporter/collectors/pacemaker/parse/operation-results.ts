@@ -130,9 +130,11 @@ export function markFailuresIgnoredByOnFail(
     const lastOneOff = operations.map(({ interval }) => !interval).lastIndexOf(true);
     const monitors = operations.slice(lastOneOff + 1);
     const latestResults = new Map(monitors.map(({ call, rc }) => [call, Number(rc)]));
-    return [...latestResults.values()].some(
-      (rc) => rc !== OCF_SUCCESS && rc !== OCF_RUNNING_PROMOTED && rc < OCF_DEGRADED,
-    );
+    return latestResults
+      .values()
+      .some(
+        (rc) => rc !== OCF_SUCCESS && rc !== OCF_RUNNING_PROMOTED && rc < OCF_DEGRADED,
+      );
   };
   if (!resource.active.some(isFailing)) return resource;
   const active = resource.active.map((each) => ({ ...each, failed: isFailing(each) }));

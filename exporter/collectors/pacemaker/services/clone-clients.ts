@@ -38,8 +38,7 @@ export function findCrashLoops(state: PacemakerState, nowMs: number): CrashLoops
     const resource = count > 1 ? findResourceById(state, id) : undefined;
     if (!resource?.failed || resource.promotable || !isCloned(resource)) continue;
     const failedAt = lastFailureAt ?? findLastFailure(state, id, [node])?.time ?? 0;
-    if (nowMs - failedAt < CRASH_LOOP_MS)
-      loops.set(id, [...(loops.get(id) ?? []), node]);
+    if (nowMs - failedAt < CRASH_LOOP_MS) loops.getOrInsert(id, []).push(node);
   }
   return loops;
 }

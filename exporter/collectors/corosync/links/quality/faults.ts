@@ -132,7 +132,7 @@ function listLinksToExamine(
     for (const end of conspicuousLinks)
       if (criteria.some(({ isConfirmed }) => isConfirmed(end))) links.add(end.link);
     for (const [link, mtuBytes] of Object.entries(largestMtuBytesByLink)) {
-      if (!firstMtuBytesByLink.has(link)) firstMtuBytesByLink.set(link, mtuBytes);
+      firstMtuBytesByLink.getOrInsert(link, mtuBytes);
       if (firstMtuBytesByLink.get(link) !== mtuBytes) links.add(Number(link));
     }
   }
