@@ -95,7 +95,7 @@ export interface HaServiceStatus {
   /** The node whose failure the service would not survive. */
   readonly node?: string;
   /** Why the service has this status, as a clause without a final period. */
-  readonly reason?: string | undefined;
+  readonly cause?: string | undefined;
   readonly command?: NextStep | undefined;
   /** The command that the operator must run before the service's node can reboot. */
   readonly stopCommand?: string | undefined;

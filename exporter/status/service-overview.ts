@@ -36,7 +36,7 @@ export interface ServiceOverview {
     | { readonly readiness: FailoverReadiness; readonly text: string }
     | undefined;
   /** Why the service has this state or cannot fail over, as a clause without a final period. */
-  readonly reason: string | undefined;
+  readonly cause: string | undefined;
   /** The suggested next step, as a shell command. */
   readonly command: string | undefined;
 }
@@ -69,10 +69,8 @@ export const isServiceWithoutProblem = ({ level }: ServiceOverview): boolean =>
 export function mergeServicesWithSameStatus(
   services: readonly ServiceOverview[],
 ): readonly ServiceOverview[] {
-  const groups = groupBy(
-    services,
-    ({ level, state, note, failover, reason, command }) =>
-      JSON.stringify([level, state, note, failover, reason, command]),
+  const groups = groupBy(services, ({ level, state, note, failover, cause, command }) =>
+    JSON.stringify([level, state, note, failover, cause, command]),
   );
   return Array.from(groups.values(), (group) => {
     if (group.length === 1) return group[0];
@@ -147,7 +145,7 @@ function toOverview(
       readiness: status.failover,
       text: describeFailover(service),
     },
-    reason: status.reason,
+    cause: status.cause,
   };
 }
 

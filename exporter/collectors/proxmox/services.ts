@@ -55,7 +55,7 @@ const isPinned = (status: GuestStatus): boolean =>
 
 function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
   const details = 'cause' in status && {
-    reason: status.cause,
+    cause: status.cause,
     command: status.command,
   };
   switch (status.kind) {
@@ -68,7 +68,7 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
         level: 'off',
         text: 'pinned to its node',
         failover: 'pinned',
-        reason: status.cause,
+        cause: status.cause,
         stopCommand: formatStopGuestCommand(guest.id),
       };
     case 'notReady':

@@ -219,7 +219,7 @@ const serializeService = (service: ServiceOverview): ServiceJsonV1 => ({
   lastNode: service.lastNode,
   failover: service.failover?.readiness,
   failoverText: service.failover?.text,
-  cause: service.reason,
+  cause: service.cause,
   command: service.command,
 });
 

@@ -38,7 +38,7 @@ export function renderServices(
       ? renderTable(services, renderCommand)
       : renderProblemsAndCollapsedRest(services, renderCommand);
   return html`<section id="services"><h2>Services</h2>${unknown.map(
-    (reason) => html`<p><b>Unknown:</b> ${reason}.</p>`,
+    (cause) => html`<p><b>Unknown:</b> ${cause}.</p>`,
   )}${content}</section>`;
 }
 
@@ -84,10 +84,10 @@ const renderTable = (
 <tbody>${services.map((each) => renderRow(each, renderCommand))}</tbody></table>`;
 
 function renderRow(service: ServiceOverview, renderCommand: CommandRenderer): Html {
-  const { names, members, level, state, location, failover, reason, command } = service;
+  const { names, members, level, state, location, failover, cause, command } = service;
   return html`<tr id="service-${names[0]}"><th scope="row">${formatList(names)}${members.length > 0 && html` <small>${formatList(members)}</small>`}</th>
 <td class="${failover ? 'good' : level}">${state}${service.note && html` <small>(${service.note})</small>`}</td><td>${location}</td><td class="${level}">${failover?.text}</td></tr>${
-    reason &&
-    html`<tr class="reason"><td colspan="4">Cause: ${reason}. ${command && html`Next step: ${renderCommand(command)}`}</td></tr>`
+    cause &&
+    html`<tr class="reason"><td colspan="4">Cause: ${cause}. ${command && html`Next step: ${renderCommand(command)}`}</td></tr>`
   }`;
 }

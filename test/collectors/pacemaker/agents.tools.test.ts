@@ -174,7 +174,7 @@ test('MariaDB fails over only if all other instances can take part in the electi
   const cluster = build({ standby: 'on' });
   expect(cluster.getStatus('db')).toMatchObject({
     failover: 'notReady',
-    reason: expect.stringContaining('needs 2 running replicas'),
+    cause: expect.stringContaining('needs 2 running replicas'),
   });
   expect(cluster.listRebootRisks('node1')).toContain('stops db');
 });

@@ -64,7 +64,7 @@ export const expectedStatus = (
   cause?: ResourceObstacle,
 ): object => ({
   ...LEVEL_AND_TEXT_BY_STATUS_KIND[kind],
-  reason: cause && explainObstacleWithNextStep(cause).text,
+  cause: cause && explainObstacleWithNextStep(cause).text,
 });
 
 /** Formats the identity of a problem, such as `PacemakerResourceDown/blocked web`. */

@@ -129,7 +129,7 @@ test('two fixes that are both needed are combined into one command', () => {
     'crm_standby --node node1 --delete && crm_resource --clear --resource web   # starts web on node1';
   expect(cluster.getStatus('web')).toMatchObject({
     text: 'on no online node',
-    reason: 'node1 is in standby, and web is banned from node1',
+    cause: 'node1 is in standby, and web is banned from node1',
     command,
   });
   cluster.runCommand(command);

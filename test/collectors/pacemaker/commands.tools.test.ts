@@ -140,7 +140,7 @@ test.each([
     cluster.runCommand(
       `sed -i '/rc-code="5"/{s/ exit-reason="[^"]*"//; s/op-status="0"/op-status="${opStatus}" exit-reason="no \\&lt;ip\\&gt;"/}' "$CIB_file"`,
     );
-    expect(cluster.assess().services[0]?.status.reason).toMatch(
+    expect(cluster.assess().services[0]?.status.cause).toMatch(
       /^vip cannot run on node1 and node2 \((probe|monitor): not installed\. no <ip>\)$/i,
     );
   },

@@ -26,7 +26,7 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
   const texts = snapshots.map((state) => {
     previous = addEventsMissingFromCrmMon(state, previous);
     const status = assess(previous).services[0]?.status;
-    return `${status?.text}: ${status?.reason}`;
+    return `${status?.text}: ${status?.cause}`;
   });
   expect(texts).toEqual([
     'starting: sap is starting on node1',

@@ -17,7 +17,7 @@ test('a service that is stopped intentionally names the resource that it waits f
   );
   const { services } = assess(state);
   expect(
-    services.map(({ names, status }) => [names[0], status.text, status.reason]),
+    services.map(({ names, status }) => [names[0], status.text, status.cause]),
   ).toEqual([
     ['base', 'disabled', undefined],
     ['app', 'stopped intentionally', 'waiting for base (base is disabled)'],
@@ -29,8 +29,8 @@ test('failover is uncertain until the exporter on the node has made its predicti
     assess(loadState('healthy'), () => (hasExporter ? {} : undefined)).services[0]
       ?.status;
   expect([getStatus(true), getStatus(false)]).toMatchObject([
-    { level: 'unknown', reason: 'the failover simulation is still running' },
-    { level: 'unknown', reason: 'no exporter reports from node1' },
+    { level: 'unknown', cause: 'the failover simulation is still running' },
+    { level: 'unknown', cause: 'no exporter reports from node1' },
   ]);
 });
 
@@ -55,7 +55,7 @@ test('a service whose stop hangs is moving', () => {
       change(readRecordedXml('healthy-status')),
     ) as PacemakerState;
     const { services } = assess(state);
-    return services.map(({ status }) => [status.text, status.reason].join(': ')).join();
+    return services.map(({ status }) => [status.text, status.cause].join(': ')).join();
   };
   expect(
     describeAfter((xml) => xml.replace(/(id="vip" .*?)"Started"/, '$1"Stopping"')),

@@ -121,7 +121,7 @@ test('a rule pins a resource only if the operator, and not an agent, sets the at
   );
   expect(cluster.getStatus('backup')).toMatchObject({
     ...expectedStatus('pinned'),
-    reason: expect.stringMatching(/local/),
+    cause: expect.stringMatching(/local/),
   });
 });
 
@@ -295,7 +295,7 @@ test('a resource that is colocated with a pinned resource is pinned too', () => 
   });
   expect(cluster.getStatus('app')).toMatchObject({
     ...expectedStatus('pinned'),
-    reason: expect.stringMatching(/^waiting for db/),
+    cause: expect.stringMatching(/^waiting for db/),
   });
 });
 
@@ -326,7 +326,7 @@ test('one blocked clone instance does not make the other instances count as fail
   cluster.settle('--op-inject=fs_monitor_10000@node2=7');
   expect(cluster.getStatus('fs')).toMatchObject({
     ...expectedStatus('blocked'),
-    reason: expect.stringMatching(
+    cause: expect.stringMatching(
       /^on-fail=block forbids a recovery after fs failed on node2 \(/,
     ),
   });
@@ -338,7 +338,7 @@ test('an unmanaged resource is reported as failed or down, not as moving', () =>
   cluster.settle('--op-inject=vip_monitor_10000@node1=1');
   expect(cluster.getStatus('vip')).toMatchObject({
     ...expectedStatus('failed'),
-    reason: expect.stringMatching(
+    cause: expect.stringMatching(
       /^node1 is in maintenance, and vip failed on node1 \(/,
     ),
   });
@@ -362,7 +362,7 @@ test('a resource whose probes and stops fail on all nodes is not a duplicate', (
   expect(cluster.getStatus('odd')).toMatchObject({
     ...expectedStatus('blocked'),
     // Which failure is the latest depends on when the second changes. Pacemaker 3 capitalizes.
-    reason: expect.stringMatching(
+    cause: expect.stringMatching(
       /^odd failed on node[12] \((monitor|stop): [Nn]ot conf/,
     ),
   });
@@ -473,7 +473,7 @@ test('the simulation handles constraints that share a resource set', () => {
   });
   expect(cluster.getStatus('vip')).toMatchObject({
     ...expectedStatus('stopped'),
-    reason: expect.stringMatching(/^constraint first keeps .*off node1/),
+    cause: expect.stringMatching(/^constraint first keeps .*off node1/),
   });
 });
 

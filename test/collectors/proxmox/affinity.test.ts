@@ -28,7 +28,7 @@ describe('resource affinity', () => {
     expect(findStatus([1, 1, 3], rules)?.text).toBe('can fail over');
     expect(findStatus([1, 1, 3], rules, node2InMaintenance)).toMatchObject({
       text: 'cannot fail over',
-      reason:
+      cause:
         'node2 is in maintenance mode, and negative affinity with vm:102 excludes every eligible node',
     });
   });
@@ -60,7 +60,7 @@ describe('node affinity', () => {
     expect(findStatus([1], rules)?.text).toBe('can fail over');
     expect(findStatus([1], rules, node2InMaintenance)).toMatchObject({
       text: 'cannot fail over',
-      reason:
+      cause:
         'node2 is in maintenance mode, and the HA rule n100 allows the guest only on node1 and node2',
     });
   });

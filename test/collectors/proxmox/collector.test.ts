@@ -90,7 +90,7 @@ test("the exporter on a guest's own node decides whether its replication works",
   expect(evaluate([])).toMatchObject({ level: 'good', problems: [] });
   expect(evaluate(['vm:100'])).toMatchObject({
     level: 'warning',
-    reason: 'node2 reports a missing or outdated replica',
+    cause: 'node2 reports a missing or outdated replica',
     command,
     problems: ['ProxmoxFailoverNotReady vm:100 node2'],
   });

@@ -193,7 +193,7 @@ test('a guest that is pinned to its node is no problem, and has a stop command',
   expect(pinned.services[0]?.status).toMatchObject({
     level: 'off',
     text: 'pinned to its node',
-    reason: 'the HA rule pin allows the guest only on node1',
+    cause: 'the HA rule pin allows the guest only on node1',
     // Released playbooks run this line as root.
     stopCommand: expect.stringMatching(
       /^ha-manager set vm:100 --state stopped {3}# .*$/,
@@ -214,7 +214,7 @@ test('a guest whose only allowed node was removed from the cluster cannot fail o
   const { services, problems } = assess(files);
   expect(services[0]?.status).toMatchObject({
     text: 'cannot fail over',
-    reason: 'the HA rule pin allows the guest only on node4',
+    cause: 'the HA rule pin allows the guest only on node4',
   });
   expect(problems).toMatchObject([{ blocksRebootOf: ['node1'], owners: ['node1'] }]);
 });

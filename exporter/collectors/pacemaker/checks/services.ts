@@ -164,7 +164,7 @@ function findServiceProblem(
   { owners, blocksRebootOf, forSeconds }: ServiceDetails,
 ): Problem | undefined {
   const { name: resource, status } = service;
-  const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
+  const { kind, node, cause, command = 'crm_mon --one-shot' } = status;
   const details = { cause, command, blocksRebootOf, owners };
   switch (kind) {
     case 'stopped':

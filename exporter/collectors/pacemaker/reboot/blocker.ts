@@ -57,7 +57,7 @@ function judgeFencingWithoutQuorum(
   return {
     kind: 'unknown',
     code: PacemakerFailoverUnknown.id,
-    reason: `Do not reboot ${name}. A stop that fails needs fencing, but ${risk.reason}.`,
+    reason: `Do not reboot ${name}. A stop that fails needs fencing, but ${risk.cause}.`,
     permanent: true,
     nextStep: risk.rebootNextStep,
     unproven: [`whether ${name} can be fenced`],

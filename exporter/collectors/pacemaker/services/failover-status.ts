@@ -72,19 +72,18 @@ function findDatabaseRisk(
   state: PacemakerState,
 ): PacemakerServiceStatus | undefined {
   const layout = explainUnjudgedLayout([resource], state);
-  if (layout)
-    return { kind: 'unjudged', reason: layout, command: SEE_DATABASE_RUNBOOK };
+  if (layout) return { kind: 'unjudged', cause: layout, command: SEE_DATABASE_RUNBOOK };
   if (state.databases?.get(resource.id)?.mayTie)
     return {
       kind: 'unjudged',
-      reason: `the surviving instance of ${resource.id} would have a majority only with an arbitrator outside the cluster`,
+      cause: `the surviving instance of ${resource.id} would have a majority only with an arbitrator outside the cluster`,
       command: SEE_DATABASE_RUNBOOK,
     };
   const nodes = listNodesNotReplicating(resource, state);
   if (nodes.length === 0 || nodes.includes(node)) return undefined;
   // With synchronous commits, the remaining primary can wait for these replicas forever.
-  const { text: reason, command } = explainReplicas(resource, nodes, state);
-  return { kind: 'lacksReplica', reason, command };
+  const { text: cause, command } = explainReplicas(resource, nodes, state);
+  return { kind: 'lacksReplica', cause, command };
 }
 
 /**
@@ -104,7 +103,7 @@ function findRiskOfFollowedPrimary(
   return (
     database && {
       kind: 'unjudged',
-      reason: `it follows the primary of ${database.id}, which might not survive a failure of ${node}`,
+      cause: `it follows the primary of ${database.id}, which might not survive a failure of ${node}`,
       command: SEE_DATABASE_RUNBOOK,
     }
   );
@@ -114,33 +113,33 @@ function explainMissingPrediction(
   nodes: readonly string[],
   withoutExporter: readonly string[],
   state: PacemakerState,
-): Pick<PacemakerServiceStatus, 'reason' | 'command' | 'lacksPeerReport'> {
+): Pick<PacemakerServiceStatus, 'cause' | 'command' | 'lacksPeerReport'> {
   const isRemote = (name: string): boolean => {
     const node = findNodeByName(state, name);
     return node !== undefined && node.id === undefined;
   };
   if (nodes.every(isRemote)) {
     return {
-      reason: 'the exporter does not simulate the failure of a remote node',
+      cause: 'the exporter does not simulate the failure of a remote node',
       command: 'crm_simulate --live-check --show-scores',
     };
   }
   const [node] = withoutExporter;
   if (node !== undefined) {
     return {
-      reason: `no exporter reports from ${formatList(withoutExporter)}`,
+      cause: `no exporter reports from ${formatList(withoutExporter)}`,
       command: { host: node, command: 'systemctl status corosync-exporter' },
       lacksPeerReport: true,
     };
   }
   if (state.exceededSimulationLimit) {
     return {
-      reason: state.exceededSimulationLimit,
+      cause: state.exceededSimulationLimit,
       command: `${sh`crm_simulate --live-check --run --node-fail ${nodes[0]}`}   # only simulates`,
     };
   }
   return {
-    reason: 'the failover simulation is still running',
+    cause: 'the failover simulation is still running',
     command:
       'journalctl -u corosync-exporter-pacemaker -n 20   # only if this lasts for more than a minute',
   };
@@ -166,7 +165,7 @@ export function findFailoverRisk(
     );
   // A peer omits the causes if its report would otherwise be too large.
   const {
-    cause: reason = `the simulation on ${node} finds no node to take over`,
+    cause = `the simulation on ${node} finds no node to take over`,
     command = 'crm_simulate --live-check --show-scores',
     fenceDevice,
     isIntentional,
@@ -180,14 +179,14 @@ export function findFailoverRisk(
       findUncertainFencing(resource, node, state) ?? {
         kind: 'failoverUnknown',
         node,
-        reason,
+        cause,
         command,
         isQuorumUnknown,
       }
     );
   return isIntentional
-    ? { kind: 'pinned', pinnedNodes: [node], reason, command }
-    : { kind: 'notReady', node, reason, command, device: fenceDevice, mayPass };
+    ? { kind: 'pinned', pinnedNodes: [node], cause, command }
+    : { kind: 'notReady', node, cause, command, device: fenceDevice, mayPass };
 }
 
 /** Returns the status `failoverUnknown` if a failover from `node` needs a fencing that might fail. */
@@ -199,19 +198,19 @@ export function findUncertainFencing(
   | Required<
       Pick<
         PacemakerServiceStatus,
-        'kind' | 'node' | 'reason' | 'command' | 'rebootNextStep'
+        'kind' | 'node' | 'cause' | 'command' | 'rebootNextStep'
       >
     >
   | undefined {
-  const cause = findFencingObstacle(node, state);
-  if (!cause || isCertain(cause) || isResourceServedByOtherNode(resource, node))
+  const obstacle = findFencingObstacle(node, state);
+  if (!obstacle || isCertain(obstacle) || isResourceServedByOtherNode(resource, node))
     return undefined;
-  const { text: reason, command } = explainObstacleWithNextStep(cause);
+  const { text: cause, command } = explainObstacleWithNextStep(obstacle);
   const rebootNextStep =
-    cause.kind === 'fencingFailed'
+    obstacle.kind === 'fencingFailed'
       ? formatNextStep(command)
-      : `${formatNextStep(command)}   # ${cause.name} needs a pcmk_host_list: see "Permanent refusals" in the manual`;
-  return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
+      : `${formatNextStep(command)}   # ${obstacle.name} needs a pcmk_host_list: see "Permanent refusals" in the manual`;
+  return { kind: 'failoverUnknown', node, cause, command, rebootNextStep };
 }
 
 /**

@@ -51,15 +51,15 @@ export const determineServiceStatus = (
 
 function createStatus(
   kind: ServiceStatusKind,
-  cause?: ResourceObstacle,
+  obstacle?: ResourceObstacle,
 ): PacemakerServiceStatus {
-  if (cause === undefined) return { kind };
-  const { text: reason, command } = explainObstacleWithNextStep(cause);
+  if (obstacle === undefined) return { kind };
+  const { text: cause, command } = explainObstacleWithNextStep(obstacle);
   return {
     kind,
-    reason,
+    cause,
     command,
-    ...(cause.kind === 'retrying' && { isRetrying: true }),
+    ...(obstacle.kind === 'retrying' && { isRetrying: true }),
   };
 }
 
@@ -111,7 +111,7 @@ function judgeOtherInstances(
     const status = createStatus('failed', harm.failure);
     return {
       ...status,
-      reason: `${status.reason}, and ${harm.effect}`,
+      cause: `${status.cause}, and ${harm.effect}`,
       hasManagedFault: !isUnmanaged(resource),
     };
   }
@@ -126,7 +126,7 @@ function judgeOtherInstances(
     );
     return {
       ...status,
-      reason: `${dependent} needs ${resource.id} on ${node}, and ${status.reason}`,
+      cause: `${dependent} needs ${resource.id} on ${node}, and ${status.cause}`,
       isDegraded: failure !== undefined,
     };
   }

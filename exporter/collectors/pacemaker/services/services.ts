@@ -96,7 +96,7 @@ function describeService(
   availableNodes: readonly PacemakerNode[],
   state: PacemakerState,
 ): HaService {
-  const { kind, node, reason, command } = status;
+  const { kind, node, cause, command } = status;
   const levelAndText = LEVEL_AND_TEXT_BY_STATUS_KIND[kind];
   return {
     names: [name],
@@ -119,7 +119,7 @@ function describeService(
           failoverNote: 'replication not monitored',
         }),
       ...(node !== undefined && { node }),
-      reason,
+      cause,
       command,
     },
   };

@@ -41,7 +41,7 @@ export interface PacemakerServiceStatus {
   /** For the kind `pinned`, the nodes without which the service would be down. */
   readonly pinnedNodes?: readonly string[];
   /** Why the service is in this condition, as a clause without a final period. */
-  readonly reason?: string;
+  readonly cause?: string;
   readonly command?: NextStep;
   /** The ID of the fence device that is unusable, and so prevents a failover. */
   readonly device?: string | undefined;
