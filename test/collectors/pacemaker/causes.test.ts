@@ -6,6 +6,7 @@ import {
   type ResourceObstacle,
   SIMULATED_OBSTACLE_KINDS,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
+import { formatNextStep } from '../../../exporter/model/next-step.ts';
 
 const causes = [...SIMULATED_OBSTACLE_KINDS, ...EXPORTER_DETECTED_OBSTACLE_KINDS].map(
   (kind): ResourceObstacle => ({
@@ -24,7 +25,7 @@ const PROBE = /^crm_resource --refresh.* {3}# only probes/;
 test.each(causes)(
   'the command for $kind is read-only, or states its effects',
   (cause) => {
-    const { command } = explainObstacleWithNextStep(cause);
+    const command = formatNextStep(explainObstacleWithNextStep(cause).command);
     const { firstStep, fix } = describeSingleObstacle(cause);
     expect(command).not.toMatch(/[|\n]/);
     if (firstStep)

@@ -117,9 +117,10 @@ test('a failed remote connection is named as such, and the next step is on the r
       ),
     ).toEqual({
       text: 'the connection to remote node compute1 failed on node1 (start: Timed Out)',
-      command: expect.stringMatching(
-        /^ssh compute1 systemctl status pacemaker_remote {3}#/,
-      ),
+      command: {
+        host: 'compute1',
+        command: expect.stringMatching(/^systemctl status pacemaker_remote {3}#/),
+      },
     });
   }
 });

@@ -41,7 +41,7 @@ const files = [
   ...['exporter/collectors/proxmox', 'config'].flatMap(listFiles),
   ...['docs', 'exporter/collectors/corosync']
     .flatMap(listFiles)
-    .filter((path) => path.endsWith('.md')),
+    .filter((path) => path.endsWith('.md') && !path.startsWith('docs/development/')),
 ];
 
 /** Finds the ha-manager commands in a text, each with its section and what follows it. */

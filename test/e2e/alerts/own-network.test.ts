@@ -1,24 +1,14 @@
 import { expect, test } from 'vitest';
 import { findLocalLinkFault } from '../../../exporter/collectors/corosync/links/local-faults.ts';
+import { networkMetrics } from '../../../exporter/collectors/corosync/metrics/links.ts';
 import type { LocalLinkFault } from '../../../exporter/model/link.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
 import { buildCluster } from '../../support/states.ts';
-import { readRules } from './promtool.ts';
 
 // CorosyncQuorumLost prefers the report of a node whose own network has failed, and recognizes
-// that report by its command. cluster-rules.test.ts tests the preference.
+// that node by a gauge. cluster-rules.test.ts tests the preference.
 
-const { annotations } =
-  readRules('config/alerts.yml').find(({ alert }) => alert === 'CorosyncQuorumLost') ??
-  {};
-const [, pattern] = /command=~'(.*?)'/.exec(`${annotations?.next_step}`) ?? [];
-const PREFERRED = new RegExp(`^(?:${pattern})$`);
-
-function findCommand(options: Parameters<typeof buildCluster>[0]): string {
-  const [problem] = findProblems(buildCluster(options), 'CorosyncNodeWithoutQuorum');
-  expect(problem).toBeDefined();
-  return `${problem?.command}`;
-}
+const gauge = networkMetrics.find(({ name }) => name === 'corosync_link_local_fault');
 
 test.each([
   ['no carrier', { operstate: 'down', entries: [] }],
@@ -34,12 +24,17 @@ test.each([
   const link = { number: 0, address: '10.0.0.1' };
   const fault = findLocalLinkFault(files, 'node1', link, ['eth0']) as LocalLinkFault;
   expect(fault.cause).toContain(cause);
-  expect(findCommand({ absent: [2, 3], localLinkFaults: [fault] })).toMatch(PREFERRED);
+  const cluster = buildCluster({ absent: [2, 3], localLinkFaults: [fault] });
+  expect(gauge.read(cluster)).toBe(1);
+  // The rules of 2.0.0 recognize the command.
+  expect(findProblems(cluster, 'CorosyncNodeWithoutQuorum')[0]?.command).toMatch(
+    /^ip /,
+  );
 });
 
 test.each([
   ['its peers', { absent: [2, 3] }],
   ['a peer and the quorum device', { nodes: 2, device: 1, absent: [2] }],
 ])('the quorum page does not prefer a node that only misses %s', (_, options) => {
-  expect(findCommand(options)).not.toMatch(PREFERRED);
+  expect(gauge.read(buildCluster(options))).toBeUndefined();
 });
