@@ -118,8 +118,8 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
   // The error does not repeat an unknown key, which could be a password.
   const hyphenated = key.replaceAll(' ', '-');
   if (isSettingName(hyphenated)) throw error(`unknown setting. Write ${hyphenated}`);
-  if (/^(Corosync|Pacemaker|Proxmox|Drbd|Sbd)[A-Z]/.test(key))
-    throw error('indent a check below "checks:"');
+  // The ID of a check starts with its component's name, as in CorosyncDown.
+  if (/^[A-Z][a-z]+[A-Z]/.test(key)) throw error('indent a check below "checks:"');
   throw error(`unknown setting. Use one of ${names.join(', ')}, checks`);
 }
 
