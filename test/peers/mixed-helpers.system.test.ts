@@ -48,7 +48,6 @@ describe.runIf(hasGitHistory())(
           1,
           `crm_resource --move --resource web --node node${host}`,
           'crm_resource --wait',
-          'crm_resource --clear --resource web',
         );
         for (const id of NODE_IDS) {
           const readStatus = async () =>
