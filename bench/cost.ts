@@ -7,7 +7,8 @@
 //
 //   corosync-3, corosync-16          3 or 16 nodes without Pacemaker (10 minutes).
 //   idle-10, idle-200                Pacemaker with 10 or 200 resources on three nodes. After ten
-//                                    minutes, a node crashes and returns (20 minutes).
+//                                    minutes, a node crashes. With 10 resources, it also
+//                                    returns (15 to 20 minutes).
 //   score-10, score-200              The same, with a new promotion score every ten seconds.
 //
 //   --smoke                          Runs five times as fast, which gives no meaningful figures.
@@ -33,10 +34,10 @@ const intervalMs = SCRAPE_INTERVAL_MS / (values.smoke ? 5 : 1);
 
 /** The longest parts come first. */
 const parts = new Map<string, () => Promise<string[]>>([
-  ['score-200', () => measurePacemakerCluster(200, 'changing score', intervalMs)],
-  ['idle-200', () => measurePacemakerCluster(200, 'idle', intervalMs)],
   ['score-10', () => measurePacemakerCluster(10, 'changing score', intervalMs)],
   ['idle-10', () => measurePacemakerCluster(10, 'idle', intervalMs)],
+  ['score-200', () => measurePacemakerCluster(200, 'changing score', intervalMs)],
+  ['idle-200', () => measurePacemakerCluster(200, 'idle', intervalMs)],
   ['corosync-16', () => measureCorosyncCluster(16, intervalMs)],
   ['corosync-3', () => measureCorosyncCluster(3, intervalMs)],
 ]);

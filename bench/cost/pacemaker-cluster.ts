@@ -11,6 +11,7 @@ import { defineHaClusterExporter, defineOwnExporter } from './contenders.ts';
 import { formatComparison, formatCpuRows } from './format.ts';
 import {
   findNodeToCrash,
+  RESOURCES_IN_CIB,
   startChangingScore,
   startPacemaker,
   waitUntilIdle,
@@ -28,16 +29,10 @@ const INTERVALS = {
   hour: 240,
 } as const;
 
-/** The phases of one exporter. */
-interface Timeline {
-  readonly steady: Phase;
-  /** The crash, the absence and the return of a node. */
-  readonly incident: readonly Phase[];
-}
-
 /**
  * Measures this exporter, its latest release and ha_cluster_exporter at the same time, on three
- * nodes: for ten minutes, and then on the survivors while a node crashes and returns.
+ * nodes: for ten minutes, and then on the survivors while a node crashes. In the smallest cluster, that node
+ * also returns.
  */
 export const measurePacemakerCluster = (
   resources: number,
@@ -67,6 +62,8 @@ export const measurePacemakerCluster = (
     const steady = await withStableMembership(lab, () =>
       measure(lab.nodes, INTERVALS.steady),
     );
+    // Otherwise Corosync could still report the end of the exporters to the other nodes.
+    victim.freeze();
     for (const each of contenders) each.killOnNode(victim.nodeid);
     const awaitSimulation = (): Promise<void> =>
       sleep(INTERVALS.postponed * intervalMs);
@@ -78,21 +75,26 @@ export const measurePacemakerCluster = (
       sleep(INTERVALS.crash * intervalMs).then(() => measure(survivors, recovery)),
       recovery,
     ]);
+    const tables = [
+      formatComparison(situation, steady),
+      formatComparison('the minute of a crash', crash),
+      formatComparison('the rest of the absence', absence),
+      formatHour('an hour with one crash', steady, [crash, absence]),
+    ];
+    // A join makes Pacemaker replace the generated history, and so start all those resources.
+    if (resources > RESOURCES_IN_CIB) return tables;
     const rejoin = await measure(
       survivors,
       bootNode(lab, victim, contenders).then(awaitSimulation),
     );
     return [
-      formatComparison(situation, steady),
-      formatComparison('the minute of a crash', crash),
-      formatComparison('the rest of the absence', absence),
+      ...tables,
       formatComparison('the return', rejoin),
-      formatHour(
-        steady.map((phase, i) => ({
-          steady: phase,
-          incident: [crash, absence, rejoin].flatMap((phases) => phases[i] ?? []),
-        })),
-      ),
+      formatHour('an hour with one crash and the return', steady, [
+        crash,
+        absence,
+        rejoin,
+      ]),
     ];
   });
 
@@ -117,18 +119,23 @@ async function bootNode(
   await waitUntilIdle(lab);
 }
 
-/** Formats the calculated cost of an hour: the incident, and the steady rate for the rest. */
-function formatHour(timelines: readonly Timeline[]): string {
-  const timesMs = timelines.map(({ steady, incident }) => {
+/**
+ * Formats the calculated cost of an hour: the parts of an incident, and the steady rate for the
+ * rest. `steady` and each part have a phase for each exporter.
+ */
+function formatHour(
+  title: string,
+  steady: readonly Phase[],
+  incidentParts: readonly (readonly Phase[])[],
+): string {
+  const timesMs = steady.map((steadyPhase, i) => {
+    const incident = incidentParts.flatMap((phases) => phases[i] ?? []);
     const incidentMs = sum(incident.map((phase) => phase.intervals * getCpuMs(phase)));
     const rest = INTERVALS.hour - sum(incident.map(({ intervals }) => intervals));
-    return (incidentMs + rest * getCpuMs(steady)) / INTERVALS.hour;
+    return (incidentMs + rest * getCpuMs(steadyPhase)) / INTERVALS.hour;
   });
   return table(
-    [
-      'an hour with one crash, calculated from the phases above',
-      ...timelines.map(({ steady }) => steady.name),
-    ],
+    [`${title}, calculated from the phases above`, ...steady.map(({ name }) => name)],
     formatCpuRows('CPU per node and scrape interval', timesMs),
   );
 }

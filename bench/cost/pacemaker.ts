@@ -7,7 +7,8 @@ import { addRunningResources, renderMonitor } from './many-resources.ts';
 const renderPrimitive = (id: string): string =>
   `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${renderMonitor(id, 10)}</primitive>`;
 
-const RESOURCES_IN_CIB = 10;
+/** The resources that Pacemaker starts itself. Any further ones get a generated history. */
+export const RESOURCES_IN_CIB = 10;
 // All nodes share one machine, whose load must not make Pacemaker throttle itself.
 const CIB = `<cib validate-with="pacemaker-3.7" admin_epoch="1" epoch="1" num_updates="0"><configuration>
 <crm_config><cluster_property_set id="options">

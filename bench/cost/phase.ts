@@ -6,9 +6,6 @@ import { readTotalCpuMs, sum } from '../cpu-time.ts';
 import type { PacedScrape } from '../scraping.ts';
 import type { Contender } from './contender.ts';
 
-/** A scrape can time out while other programs overload the machine. It costs the same CPU time. */
-const MAX_FAILED_SHARE = 0.2;
-
 /** What one kind of exporter has used on an average node, in an average scrape interval. */
 export interface Phase {
   /** The name of the exporter. */
@@ -37,7 +34,7 @@ export const countFailedScrapes = (scrapes: readonly PacedScrape[]): number =>
 
 /**
  * Measures an exporter on nodes for a number of scrape intervals, or until the end of the interval
- * in which a task ends. Throws if that task fails, or many scrapes do.
+ * in which a task ends. Throws if that task fails, or all scrapes do.
  */
 export async function measurePhase(
   nodes: readonly CorosyncNode[],
@@ -77,8 +74,9 @@ export async function measurePhase(
   const scrapes = contender.scrapes
     .slice(earlierScrapeCount)
     .filter(({ host }) => nodes.some((node) => node.name === host));
-  if (countFailedScrapes(scrapes) > MAX_FAILED_SHARE * scrapes.length)
-    throw new Error(`Too many scrapes of ${name} failed`);
+  // A scrape that times out on an overloaded machine still costs its CPU time.
+  if (countFailedScrapes(scrapes) === scrapes.length)
+    throw new Error(`All scrapes of ${name} failed`);
   const averageSince = (beforeMs: number, pids: readonly number[][]): number =>
     (readTotalCpuMs(pids.flat()) - beforeMs) / nodes.length / intervals;
   const [exporters, helpers] = [listExporters(), listHelpers()];
