@@ -78,7 +78,7 @@ export const SOAK_GROUPS: readonly Group[] = [
   {
     name: 'faults',
     subject: 'The alerts of a real Prometheus, for each fault of the catalog',
-    minutes: 45,
+    minutes: 50,
     script: 'node test/fault-injection/run.ts',
   },
   {
@@ -126,7 +126,7 @@ export const SOAK_GROUPS: readonly Group[] = [
   {
     name: 'endurance',
     subject: 'Leaks and stale values, with a fault every minute',
-    minutes: 35,
+    minutes: 45,
     script: 'node bench/endurance.ts',
   },
   {
