@@ -56,12 +56,13 @@ export function isFailedStart(
 ): boolean {
   const earlier = events.filter(({ time }) => time < absence.time);
   const previous = findLastAbsence(absence.node.id, earlier);
-  const joinedAt = previous && (findRejoinTime(previous, events) ?? Infinity);
-  return (
-    absence.kind === 'shutDown' &&
-    joinedAt !== undefined &&
-    absence.time - joinedAt < FAILED_START_MS
-  );
+  if (absence.kind !== 'shutDown' || previous === undefined) return false;
+  const joinedAt = findRejoinTime(previous, events) ?? Infinity;
+  if (joinedAt <= absence.time) return absence.time - joinedAt < FAILED_START_MS;
+  // The node has not joined in between, but can have run for long without quorum. After a
+  // failure, the time of that start is unknown.
+  if (previous.kind !== 'shutDown' && previous.kind !== 'left') return false;
+  return absence.time - (previous.restartedAt ?? Infinity) < FAILED_START_MS;
 }
 
 /** Whether a clean stop of a node follows too many others to be planned work, as in a reboot loop. */
