@@ -2,12 +2,18 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { DrbdStatusReader } from '../../exporter/collectors/drbd/reader.ts';
-import { createStatusFileReader } from '../../exporter/collectors/pacemaker/reading/helper-client.ts';
+import { parseRebootSimulation } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
+import {
+  createSettingsReportReader,
+  createStatusFileReader,
+} from '../../exporter/collectors/pacemaker/reading/helper-client.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reading/reader.ts';
+import { pacemakerReboot } from '../../exporter/collectors/pacemaker/reboot/blocker.ts';
 import { ProxmoxHaStatusReader } from '../../exporter/collectors/proxmox/reader.ts';
 import type { ComponentReading } from '../../exporter/model/component.ts';
 import { listProblems } from '../support/evaluate.ts';
-import { buildCluster } from '../support/states.ts';
+import { buildRebootQuestion } from '../support/reboot.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { readRecordedXml } from './pacemaker/situation.ts';
 
@@ -102,5 +108,40 @@ test.each([
 test('a drbd-status from before release 2.0.0 gives no status for a stale replica', () => {
   expect(readDrbd('since 1799990000 data 0 node3\n')).toEqual({
     state: { drbd: INCOMPATIBLE },
+  });
+});
+
+describe('the decision on a reboot', () => {
+  const FORMAT = { 'format.xml': '<format number="1" />\n' };
+  const SBD = { 'sbd.xml': '<sbd devices="0" />\n' };
+  const decide = (files: Record<string, string>, promotable = false) => {
+    const db = buildResource('db', ['node1', 'node2'], {
+      clone: 'db-clone',
+      promotable,
+    });
+    const reboot = parseRebootSimulation('<proof node="node1" state="complete"/>');
+    const cluster = buildCluster({ pacemaker: buildPacemaker([db], { reboot }) });
+    const state = { ...cluster, ...createSettingsReportReader(publish(files))() };
+    const question = { ...buildRebootQuestion(state), checkedResources: ['db'] };
+    return pacemakerReboot.blockers
+      .filter(({ subject }) => subject !== "Pacemaker's simulation")
+      .map((blocker) => blocker.judge(state, question))
+      .filter(({ kind }) => kind !== 'safe');
+  };
+
+  test('asks for the new pacemaker-status only if the node has a promotable resource', () => {
+    expect(decide(SBD, true)).toMatchObject([
+      { kind: 'unknown', code: 'PacemakerHelperVersionDiffers', permanent: true },
+    ]);
+    expect(decide(SBD)).toEqual([]);
+    expect(decide({ ...SBD, ...FORMAT }, true)).toEqual([]);
+  });
+
+  test("says that waiting does not help only if sbd's file is unreadable", () => {
+    const refusal = { kind: 'unknown', code: 'PacemakerSbdTimeoutConflict' };
+    expect(decide({ ...FORMAT, 'sbd.xml': '' })).toMatchObject([
+      { ...refusal, permanent: true, nextStep: expect.stringContaining('hacluster') },
+    ]);
+    expect(decide(FORMAT)).toMatchObject([{ ...refusal, permanent: false }]);
   });
 });

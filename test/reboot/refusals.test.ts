@@ -128,6 +128,13 @@ const componentSituations: readonly Situation[] = [
   { cluster: { pacemaker: buildPacemaker([], { isSimulationPending: true }) } },
   {
     cluster: {
+      pacemaker: buildPacemaker([]),
+      sbdTimeouts: undefined,
+      isSbdConfigUnreadable: true,
+    },
+  },
+  {
+    cluster: {
       pacemaker: buildPacemaker(
         [buildResource('db', ['node1*', 'node2'], { promotable: true })],
         {

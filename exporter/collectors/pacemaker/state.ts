@@ -16,6 +16,10 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
   readonly crmVerifyErrors?: readonly string[] | undefined;
   /** The settings of sbd on this node. Undefined if the helper has published none. */
   readonly sbdTimeouts?: SbdFileTimeouts | undefined;
+  /** sbd runs on this node, but the helper cannot read its configuration file. */
+  readonly isSbdConfigUnreadable?: boolean | undefined;
+  /** The helper writes no format number, so it is that of release 2.0.0. */
+  readonly isHelperUnnumbered?: boolean | undefined;
   /** Defined only while Pacemaker gives no status. */
   readonly savedServices?: SavedServices | undefined;
   readonly settings?: {

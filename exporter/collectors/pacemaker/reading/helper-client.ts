@@ -140,25 +140,33 @@ function parseLiveness(
   return { controllerPid: Number(controller) || undefined, sbd };
 }
 
-/** The results of pacemaker-status that concern settings: those of crm_verify, and sbd's file. */
+/** The results of pacemaker-status that concern settings: those of crm_verify, sbd's file, and its own format. */
 export type PacemakerSettingsReport = Pick<
   CorosyncStateWithPacemaker,
-  'crmVerifyErrors' | 'sbdTimeouts'
+  'crmVerifyErrors' | 'sbdTimeouts' | 'isSbdConfigUnreadable' | 'isHelperUnnumbered'
 >;
 
-/** Returns a function that reads the files verification.xml and sbd.xml of pacemaker-status. */
+/** Returns a function that reads the files verification.xml, sbd.xml and format.xml of pacemaker-status. */
 export function createSettingsReportReader(
   directory = HELPER_DIRECTORY,
 ): () => PacemakerSettingsReport {
   const readVerification = createCachedReader(join(directory, 'verification.xml'));
   const readSbd = createCachedReader(join(directory, 'sbd.xml'));
+  const readFormat = createCachedReader(join(directory, 'format.xml'));
   const parse = memoizeLast(
-    (verificationXml: string | undefined, sbdXml: string | undefined) => ({
+    (
+      verificationXml: string | undefined,
+      sbdXml: string | undefined,
+      hasFormat: boolean,
+    ) => ({
       crmVerifyErrors: parseCrmVerifyErrors(verificationXml),
       sbdTimeouts: parseSbdFileTimeouts(sbdXml),
+      isSbdConfigUnreadable: sbdXml === '',
+      isHelperUnnumbered: !hasFormat,
     }),
   );
-  return () => parse(readVerification()?.text, readSbd()?.text);
+  return () =>
+    parse(readVerification()?.text, readSbd()?.text, readFormat() !== undefined);
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   SAFE,
 } from '../../../model/reboot.ts';
 import type { RebootContribution } from '../../collector.ts';
+import { PacemakerSbdTimeoutConflict } from '../checks/sbd.ts';
 import { PacemakerFailoverUnknown } from '../checks/services.ts';
 import { explainUnjudgedLayout, listWorkingNodes } from '../services/databases.ts';
 import { listResourcesOnNode } from '../services/failover.ts';
@@ -25,10 +26,11 @@ export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
   blockers: [
     { subject: "Pacemaker's simulation", judge: judgeSimulation },
     { subject: 'fencing', judge: judgeFencingWithoutQuorum },
+    { subject: "sbd's timeouts", judge: judgeUnknownSbdTimeouts },
     { subject: 'the replicated databases', judge: judgeDatabases },
     { subject: 'the reboot checks', judge: judgeUncheckedResources },
   ],
-  judgedInputs: ['simulation', 'localPrediction'],
+  judgedInputs: ['simulation', 'localPrediction', 'sbdTimeouts'],
 };
 
 /**
@@ -61,6 +63,29 @@ function judgeFencingWithoutQuorum(
     permanent: true,
     nextStep: risk.rebootNextStep,
     unproven: [`whether ${name} can be fenced`],
+  };
+}
+
+/** Refuses the local node while PacemakerSbdTimeoutConflict lacks sbd's settings. */
+function judgeUnknownSbdTimeouts(
+  {
+    pacemaker,
+    localId,
+    sbdTimeouts,
+    isSbdConfigUnreadable = false,
+  }: CorosyncStateWithPacemaker,
+  { node: { name, id } }: RebootQuestion,
+): RebootVerdict {
+  if (!getStatusIfAvailable(pacemaker) || sbdTimeouts || id !== localId) return SAFE;
+  return {
+    kind: 'unknown',
+    code: PacemakerSbdTimeoutConflict.watchdog.id,
+    reason: `Do not reboot ${name}. Pacemaker does not start beside some timeouts of sbd, and pacemaker-status has not read them.`,
+    permanent: isSbdConfigUnreadable,
+    nextStep: isSbdConfigUnreadable
+      ? 'Let the user hacluster read /etc/sysconfig/sbd or /etc/default/sbd. For the error, run: journalctl -u corosync-exporter-pacemaker -n 20'
+      : 'Try again in 10 s.',
+    unproven: [`whether Pacemaker would start on ${name}`],
   };
 }
 

@@ -18,13 +18,20 @@ import type { CorosyncStateWithPacemaker, PacemakerResource } from '../state.ts'
  * resource. See docs/development/design/reboot-checks.md.
  */
 export function judgeUncheckedResources(
-  { pacemaker, localId }: CorosyncStateWithPacemaker,
+  { pacemaker, localId, isHelperUnnumbered }: CorosyncStateWithPacemaker,
   { node, checkedResources, ownChecks = [], isAskedByPeer }: RebootQuestion,
 ): RebootVerdict {
   const state = getStatusIfAvailable(pacemaker);
   const isLocal = node.id === localId;
   // A third exporter cannot know whether the command on that node runs the checks.
   if (state === undefined || (isAskedByPeer && !isLocal)) return SAFE;
+  const onNode = state.resources.filter(({ active }) =>
+    active.some((each) => node.aliases.includes(each.node)),
+  );
+  const databases = onNode.filter(({ promotable }) => promotable).map(({ id }) => id);
+  // That helper shows no evidence for any agent, and does not know that MariaDB elects its primary.
+  if (isHelperUnnumbered && databases.length > 0)
+    return refuseForOldHelper(node.name, databases);
   const checked = isLocal ? checkedResources : undefined;
   // The command reads the directory itself.
   const hasOwnCheck = (resource: PacemakerResource): boolean =>
@@ -33,8 +40,7 @@ export function judgeUncheckedResources(
     (ownChecks === 'unreadable' || findOwnCheck(resource, ownChecks) !== undefined);
   const lacksEvidence = ({ id, promotable }: PacemakerResource): boolean =>
     promotable && !state.databases?.get(id)?.hasRebootEvidence;
-  const ids = state.resources
-    .filter(({ active }) => active.some((each) => node.aliases.includes(each.node)))
+  const ids = onNode
     .filter((resource) => lacksEvidence(resource) || hasOwnCheck(resource))
     .map(({ id }) => id)
     .filter((id) => !checked?.includes(id));
@@ -60,3 +66,13 @@ export function judgeUncheckedResources(
     nextStep: `Write the check ${OWN_CHECKS_DIRECTORY}/${ids[0]}. For examples, see ${DOCS_URL}/updates.md#your-own-check`,
   };
 }
+
+const refuseForOldHelper = (node: string, ids: readonly string[]): RebootVerdict => ({
+  kind: 'unknown',
+  code: 'PacemakerHelperVersionDiffers',
+  reason: `Do not reboot ${node}. pacemaker-status is older than the exporter, and cannot tell whether ${formatList(ids)} can do without it.`,
+  permanent: true,
+  nextStep:
+    "Copy or install the helper of the exporter's release, then run: systemctl restart corosync-exporter-pacemaker",
+  unproven: ids.map((id) => describeUnchecked(id, node)),
+});
