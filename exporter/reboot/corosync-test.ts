@@ -79,7 +79,7 @@ function runTest(
     timeout: timeoutMs,
     killSignal: 'SIGKILL',
     // cron's PATH lacks the sbin directories.
-    env: { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` },
+    env: { ...process.env, PATH: `${process.env.PATH || '/usr/bin'}:/usr/sbin:/sbin` },
   } as const;
   return new Promise((resolve) => {
     execFile('corosync', args, options, (error, stdout, stderr) => {

@@ -1,4 +1,4 @@
-import { linkSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test, vi } from 'vitest';
@@ -43,8 +43,29 @@ test.each([
     'proc/self/net/udp': '',
   });
   linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/self/net/unix'));
-  expect(await new ConfigPathFinder(root).find()).toBe(expected);
+  expect(await new ConfigPathFinder(root, false).find()).toBe(expected);
 });
+
+test.each([
+  [0, '/usr/sbin/corosync', '/a.conf'],
+  [0, '/usr/sbin/corosync (deleted)', '/a.conf'],
+  [405, '/usr/sbin/corosync', DEFAULT_PATH],
+  [0, '/usr/bin/su', DEFAULT_PATH],
+])(
+  'for root, a process of user %i that runs %s names %s',
+  async (uid, exe, expected) => {
+    const root = createRoot({
+      'proc/20/comm': 'corosync\n',
+      'proc/20/cmdline': 'corosync\0-c\0/a.conf\0',
+      'proc/20/status': `Name:\tcorosync\nUid:${`\t${uid}`.repeat(4)}\n`,
+      'proc/20/net/unix': '',
+      'proc/self/net/udp': '',
+    });
+    linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/self/net/unix'));
+    symlinkSync(exe, join(root, 'proc/20/exe'));
+    expect(await new ConfigPathFinder(root, true).find()).toBe(expected);
+  },
+);
 
 test.each([
   ['no systemd', {}, DEFAULT_PATH],

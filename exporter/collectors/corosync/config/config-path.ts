@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, readlinkSync, statSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, isAbsolute, join } from 'node:path';
 import { COROSYNC_CONF_PATH } from '../checks/commands.ts';
@@ -10,15 +10,20 @@ const ENVIRONMENT_FILES = ['etc/default/corosync', 'etc/sysconfig/corosync'];
 /** Finds the path of the corosync.conf that the local Corosync was started with. */
 export class ConfigPathFinder {
   readonly #root: string;
+  readonly #isRoot: boolean;
   /**
    * The process ID of Corosync from the last search. While it is still valid, /proc need not
    * be scanned again.
    */
   #pid: string | undefined;
 
-  /** Creates a finder that looks for proc, etc and run in the directory `root`. */
-  constructor(root = '/') {
+  /**
+   * Creates a finder that looks for proc, etc and run in the directory `root`. Any user can name
+   * a process "corosync", so a caller that runs as root trusts only a process of root.
+   */
+  constructor(root = '/', isRoot = process.geteuid?.() === 0) {
     this.#root = root;
+    this.#isRoot = isRoot;
   }
 
   /**
@@ -56,7 +61,11 @@ export class ConfigPathFinder {
     const readInode = (name: string) => statSync(`${proc}/${name}/net/unix`).ino;
     try {
       const name = readFileSync(`${proc}/${pid}/comm`, 'utf8');
-      return name === 'corosync\n' && readInode(pid) === readInode('self');
+      return (
+        name === 'corosync\n' &&
+        readInode(pid) === readInode('self') &&
+        (!this.#isRoot || isCorosyncOfRoot(`${proc}/${pid}`))
+      );
     } catch {
       // The process has exited.
       return false;
@@ -89,6 +98,14 @@ export class ConfigPathFinder {
     return readdir(join(this.#root, path)).catch(() => undefined);
   }
 }
+
+/**
+ * The user IDs are not enough: a setuid program takes its name from the link that started it.
+ * Only root can read `exe`, which ends in " (deleted)" after an upgrade.
+ */
+const isCorosyncOfRoot = (directory: string): boolean =>
+  /^Uid:\t0\t0\t/m.test(readFileSync(`${directory}/status`, 'utf8')) &&
+  /\/corosync( \(deleted\))?$/.test(readlinkSync(`${directory}/exe`));
 
 /**
  * Returns the command line in the text of Corosync's unit and environment files: the words of
