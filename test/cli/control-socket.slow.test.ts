@@ -9,6 +9,7 @@ import {
   serveControlSocket,
 } from '../../exporter/cli/control-socket.ts';
 import { findUsableStateDirectory } from '../../exporter/cli/serve/state-directory.ts';
+import { formatStopGuestCommand } from '../../exporter/collectors/proxmox/commands.ts';
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -56,6 +57,13 @@ test('if the exporter hangs, check evaluates alone and says so', {
   );
 });
 
+test('check escapes the control characters of a reply', async () => {
+  const directory = await serve({
+    check: async () => ({ status: 0, output: 'OK\n\u001b[2J' }),
+  });
+  expect((await run(directory, 'check')).stdout).toBe('OK\n\\u001b[2J\n');
+});
+
 describe('may-reboot', () => {
   const getOutput = async (yes: boolean, reason: string) =>
     (
@@ -78,10 +86,28 @@ describe('may-reboot', () => {
   });
 
   test('keeps each stop command of an approval on its own line', async () => {
-    expect(await getOutput(true, 'a\u0007\nha-manager b')).toBe(
-      'a\\u0007\nha-manager b\n',
-    );
+    const command = formatStopGuestCommand('vm:101');
+    expect(await getOutput(true, `a\u0007\n${command}`)).toBe(`a\\u0007\n${command}\n`);
   });
+
+  test.each([
+    { reason: 'a\nha-manager set vm:101 --state stopped; id' },
+    { reason: 'ha-manager status' },
+    { unmanagedGuests: 'ha-manager status #' },
+    { services: [{ name: 'vm:101', effect: 'down', stopCommand: 'id' }] },
+  ])(
+    'refuses if the approval %j would make a playbook run another command',
+    async (fields) => {
+      const directory = await serve({
+        'may-reboot': async () => ({ yes: true, reason: 'a', ...fields }),
+      });
+      const { stdout } = await run(directory, 'may-reboot', '--json');
+      expect(JSON.parse(stdout)).toMatchObject({
+        yes: false,
+        code: 'ExporterReplyInvalid',
+      });
+    },
+  );
 
   test.each(['--dry-run', '--release', '--release --force'])(
     '%s takes no lock through an exporter that knows only may-reboot',

@@ -2,7 +2,7 @@ import type { ExporterConfig } from '../../config/config.ts';
 import type { CommandLine } from '../arguments.ts';
 import type { ControlSocketFailure } from '../control-socket-failure.ts';
 import { askRunningExporter, findControlSocketDirectory } from '../running-exporter.ts';
-import { formatJsonLine, printAndExit } from '../terminal.ts';
+import { escapeControlCharacters, formatJsonLine, printAndExit } from '../terminal.ts';
 import type { NagiosCheckResult } from './check.ts';
 import type { CheckJsonV1 } from './json-v1.ts';
 
@@ -44,6 +44,10 @@ export async function runCheckCommand(
 
 function printResultAndExit(result: NagiosCheckResult | CheckJsonV1): void {
   if ('output' in result)
-    printAndExit(`${result.output}\n`, result.status, UNKNOWN_EXIT_STATUS);
+    printAndExit(
+      `${result.output.split('\n').map(escapeControlCharacters).join('\n')}\n`,
+      result.status,
+      UNKNOWN_EXIT_STATUS,
+    );
   else printAndExit(formatJsonLine(result), result.exitStatus, UNKNOWN_EXIT_STATUS);
 }

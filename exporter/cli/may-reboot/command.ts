@@ -19,6 +19,20 @@ import { escapeControlCharacters } from '../terminal.ts';
 /** Before it replies, the exporter can refresh its collectors, and wait for the other nodes. */
 const REBOOT_TIMEOUT_MS = 20_000;
 
+const STOP_GUEST_COMMAND =
+  /^ha-manager set [a-z]+:\d+ --state stopped( {3}#[\w .,:-]*)?$/;
+
+const FOREIGN_COMMAND_REFUSAL: RebootAnswer = {
+  yes: false,
+  verdict: 'harmful',
+  code: 'ExporterReplyInvalid',
+  reason:
+    "Do not reboot. The exporter's reply has a command that is not the stop of a guest.",
+  nextStep: 'systemctl status corosync-exporter',
+  permanent: true,
+  notChecked: ['the whole cluster'],
+};
+
 /**
  * Asks the running exporter whether a node may reboot. Only that process is connected to
  * the other nodes, so the reboot is refused if it cannot be reached.
@@ -30,10 +44,11 @@ export async function requestReboot(
 ): Promise<RebootAnswer> {
   const command = dryRun ? 'reboot-check' : 'may-reboot';
   try {
-    return await sendControlRequest(stateDirectory, command, node, {
+    const answer = await sendControlRequest(stateDirectory, command, node, {
       input,
       timeoutMs: REBOOT_TIMEOUT_MS,
     });
+    return hasForeignCommand(answer) ? FOREIGN_COMMAND_REFUSAL : answer;
   } catch (error) {
     const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
     const failure = explainControlSocketFailure(stateDirectory, error, isMetricsOnly);
@@ -49,6 +64,19 @@ export async function requestReboot(
       notChecked: ['the whole cluster'],
     };
   }
+}
+
+/**
+ * Whether a reply would make a playbook run anything but the stop of a guest. The reply comes from
+ * an unprivileged process, and a playbook runs these commands as root.
+ */
+function hasForeignCommand(answer: RebootAnswer): boolean {
+  if (!answer.yes) return false;
+  const lines = formatRebootAnswer(answer).split('\n');
+  return [
+    ...lines.filter((line) => line.startsWith('ha-manager')),
+    ...(answer.services ?? []).flatMap(({ stopCommand }) => stopCommand ?? []),
+  ].some((command) => !STOP_GUEST_COMMAND.test(command));
 }
 
 /** Asks the running exporter to release the reboot lock. */

@@ -47,9 +47,10 @@ function runTasks(answer: { yes: boolean }) {
 
 const ASK = 'corosync-exporter may-reboot --json';
 
-test('the playbook stops the pinned guests and starts them again, and runs no name', () => {
+test('the playbook stops the pinned guests and starts them again, and runs no text of the answer', () => {
   const services = [
-    { name: 'vm:101', effect: 'down', stopCommand: formatStopGuestCommand('vm:101') },
+    { name: 'vm:101', effect: 'down', stopCommand: 'ha-manager other' },
+    { name: '--help', effect: 'down', stopCommand: formatStopGuestCommand('--help') },
     { name: 'ha-manager {{ 1 / 0 }}', effect: 'moves', node: 'node2' },
   ];
   const { status, stdout, commands } = runTasks({
@@ -79,12 +80,14 @@ test('the playbook releases the lock and stops, if a former primary would not re
 test('the playbook shows the reason and the next step of a refusal', () => {
   const refusal = {
     yes: false,
-    reason: 'Do not reboot node1.',
+    reason: 'Do not reboot node1.\u009b2J',
     nextStep: 'crm_mon --one-shot',
+    unproven: ['whether db can do without node1'],
   };
   const { status, stdout, commands } = runTasks(refusal);
   expect(status).not.toBe(0);
-  expect(stdout).toContain(refusal.reason);
-  expect(stdout).toContain(refusal.nextStep);
+  expect(stdout).toContain('Do not reboot node1.?2J');
+  expect(stdout).toContain(`Next step: ${refusal.nextStep}`);
+  expect(stdout).toContain(`Not proven: ${refusal.unproven[0]}`);
   expect(new Set(commands)).toEqual(new Set([ASK]));
 });
