@@ -93,7 +93,14 @@ function execute(
   timeoutMs: number,
 ): Promise<{ error: ExecFileException | null; stdout: string }> {
   // timeout(1) also kills the children of the check, even after this command was interrupted.
-  const args = ['--signal=KILL', `${timeoutMs / 1000}`, check.path, check.resource];
+  // setsid(1) withholds root's terminal from the database's user, who could type into it.
+  const args = [
+    'timeout',
+    '--signal=KILL',
+    `${timeoutMs / 1000}`,
+    check.path,
+    check.resource,
+  ];
   const options = {
     cwd: '/',
     env: { ...CLEAN_ENVIRONMENT, ...getVariables(check) },
@@ -101,7 +108,7 @@ function execute(
     timeout: timeoutMs + 1_000,
   };
   return new Promise((resolve) => {
-    execFile('timeout', args, options, (error, stdout) =>
+    execFile('setsid', args, options, (error, stdout) =>
       resolve({ error, stdout }),
     ).stdin?.end();
   });
