@@ -119,6 +119,20 @@ test('a report lacks the messages of curl, which can repeat a password', () => {
   expect(listFilesWith('secret', report)).toEqual([]);
 });
 
+test('a report has no link or FIFO that another user has put among the files', () => {
+  const plant =
+    '#!/bin/sh\ncd "$TMPDIR/var/lib" && ln -s ../../etc/secret story && mkfifo problems';
+  const report = createReport({
+    'bin/curl': plant,
+    'etc/secret': 'secret',
+    'var/lib/drbd': '',
+  });
+  expect(Object.keys(report).filter((name) => name.startsWith('state/'))).toEqual([
+    'state/drbd',
+  ]);
+  expect(report['errors.txt']).toContain('state/story is not a regular file');
+});
+
 test('an argument that is no number of days prints the usage', () => {
   expect(() => createReport({}, '--help')).toThrow('Usage: bug-report [DAYS');
 });
