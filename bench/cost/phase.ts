@@ -63,7 +63,7 @@ export async function measurePhase(
   while (intervals !== duration && !hasTaskEnded) {
     intervals += 1;
     const before = readPredictionTimes();
-    await sleep(start + intervals * intervalMs - performance.now());
+    await sleep(Math.max(0, start + intervals * intervalMs - performance.now()));
     predictionCount += readPredictionTimes().filter(
       (time, n) => time !== before[n],
     ).length;
