@@ -93,12 +93,26 @@ class SavedCib:
         return merge_attribute_sets(each for owner in owners for each in owner.iterfind(path))
 
 
-def classify_saved_cib() -> Tuple[str, float]:
+def find_saved_cib() -> Optional[str]:
+    """Returns the path of cib.xml, or else of the newest backup, which Pacemaker would load instead. None without either."""
+    directory, cib_name = os.path.split(SAVED_CIB_PATH)
+    try:
+        names = os.listdir(directory)
+    except FileNotFoundError:
+        return None
+    if cib_name in names:
+        return SAVED_CIB_PATH
+    # The numbers in the names wrap around, so Pacemaker goes by the ctime.
+    backups = [os.path.join(directory, name) for name in names if name.startswith('cib-') and not name.endswith('.sig')]
+    return max(filter(os.path.isfile, backups), key=os.path.getctime, default=None)
+
+
+def classify_saved_cib(path: str) -> Tuple[str, float]:
     """Reads the CIB on disk. Returns the attribute `services` of saved-cib.xml, and for how many seconds it holds."""
     try:
-        if os.path.getsize(SAVED_CIB_PATH) > MAX_PREDICTION_CIB_MIB * MIB:
+        if os.path.getsize(path) > MAX_PREDICTION_CIB_MIB * MIB:
             raise OSError(f'it is larger than {MAX_PREDICTION_CIB_MIB} MiB')
-        with open(SAVED_CIB_PATH, 'rb') as file:
+        with open(path, 'rb') as file:
             cib = SavedCib(fromstring(file.read()))
         is_wanted = cib.wants_services()
         is_kept_stopped = is_wanted and cib.is_kept_stopped()
@@ -129,15 +143,16 @@ class SavedCibPublisher:
     def read_if_changed(self) -> str:
         """Returns the attribute `services`. It is empty if not even the existence of the CIB is known."""
         try:
-            stat = os.stat(SAVED_CIB_PATH)
-        except FileNotFoundError:
-            return 'none'
+            path = find_saved_cib()
+            if path is None:
+                return 'none'
+            stat = os.stat(path)
         except OSError as error:
             log_failure('read the CIB on disk', error)
             self.file_version = None
             return ''
         version = (stat.st_ino, stat.st_size, stat.st_ctime_ns)
         if version != self.file_version or monotonic() > self.expires_at:
-            self.services, seconds = classify_saved_cib()
+            self.services, seconds = classify_saved_cib(path)
             self.file_version, self.expires_at = version, monotonic() + seconds
         return self.services

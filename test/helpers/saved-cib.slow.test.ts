@@ -88,6 +88,36 @@ test('the CIB is read only if it has changed, and Pacemaker gives no status', ()
   });
 });
 
+test.each([
+  ['a service', 'wanted', cib(web())],
+  ['no resource', 'none', cib('')],
+  ['no content', 'unreadable', ''],
+])(
+  'without cib.xml, and with %s in the newest backup, the services are %s',
+  (_, expected, text) => {
+    // The numbers of the backups wrap around.
+    const { results } = publish(
+      { cib: cib(expected === 'none' ? web() : '') },
+      { file: 'cib-99.raw', cib: cib(expected === 'none' ? web() : '') },
+      { file: 'cib-0.raw', cib: text },
+      { file: 'cib-0.raw.sig', cib: 'digest' },
+      { delete: ['cib.xml'] },
+    );
+    expect(results.at(-1)).toBe(expected);
+    expect(results.at(-2)).not.toBe(expected);
+  },
+);
+
+test('no service is wanted once the CIB and its backups are deleted, as by pcs cluster destroy', () => {
+  expect(
+    publish(
+      { file: 'cib-1.raw', cib: cib(web()) },
+      { file: 'cib.last', cib: '2' },
+      { delete: ['cib-1.raw'] },
+    ),
+  ).toEqual({ results: ['wanted', 'wanted', 'none'], reads: 1 });
+});
+
 test('no damage to the CIB ends the helper, or reveals a password', async () => {
   const text = cib(`<clone>${web(STOPPED)}</clone>`, nodes('off'));
   const damaged = fc
