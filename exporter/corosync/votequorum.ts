@@ -1,6 +1,6 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
 import type { PeerExportersState } from '../model/peers.ts';
-import { listConfiguredNodes } from './config.ts';
+import { type ConfiguredNode, listConfiguredNodes } from './config.ts';
 import type { LocalCorosyncSnapshot } from './state.ts';
 
 const {
@@ -13,6 +13,9 @@ const {
   VOTEQUORUM_INFO_LAST_MAN_STANDING: LAST_MAN_STANDING,
   VOTEQUORUM_INFO_ALLOW_DOWNSCALE: ALLOW_DOWNSCALE,
 } = VotequorumFlag;
+
+/** The largest sum of votes that is searched for. The search needs one bit for each vote. */
+const MAX_SEARCHED_VOTES = 100_000;
 
 /** The part of a snapshot from which the votes without a node are counted. */
 export type VoteCountState = Pick<
@@ -110,6 +113,54 @@ export function countVotesNeededElsewhere(
     return Infinity;
   // last_man_standing has lowered the expected votes only here. The others can regroup.
   return countMajority(configuration?.expectedVotes || countConfiguredVotes(state));
+}
+
+/**
+ * Returns the tie breaker if a split can give quorum to its side, while the other side has a
+ * majority. `auto_tie_breaker` rounds half of the expected votes down. Corosync rules out a
+ * majority elsewhere by counting the nodes that have left, and not their votes.
+ */
+export function findUnsafeTieBreaker(
+  state: Pick<LocalCorosyncSnapshot, 'configuration' | 'members' | 'votes'>,
+): ConfiguredNode | undefined {
+  const { votes, members, configuration } = state;
+  const setting = configuration?.autoTieBreakerNode;
+  if (!votes || !setting || !hasVotequorumFlag(votes, AUTO_TIE_BREAKER))
+    return undefined;
+  const expected = votes.nodeExpectedVotes;
+  const memberIds = new Set(members);
+  const nodes = listConfiguredNodes(state).filter(
+    ({ id }) => !lowersExpectedVotesAutomatically(votes) || memberIds.has(id),
+  );
+  // The two sides need all expected votes between them.
+  if (
+    expected % 2 === 0 ||
+    nodes.reduce((sum, node) => sum + node.votes, 0) !== expected
+  )
+    return undefined;
+  const preferredId = findTieBreakerNode(
+    setting,
+    nodes.map(({ id }) => id),
+  );
+  const otherVotes = nodes
+    .filter(({ id }) => id !== preferredId)
+    .map((node) => node.votes);
+  return canSumWithFewerNodes(otherVotes, countMajority(expected))
+    ? nodes.find(({ id }) => id === preferredId)
+    : undefined;
+}
+
+/**
+ * Whether the votes of some nodes add up to exactly `target`, and one of those nodes has several
+ * votes. A target that is too large to search for counts as reachable.
+ */
+function canSumWithFewerNodes(nodeVotes: readonly number[], target: number): boolean {
+  if (target > MAX_SEARCHED_VOTES) return true;
+  // Bit n is set if n is such a sum. Only a node with several votes begins a sum, so those come first.
+  let sums = 0n;
+  for (const votes of nodeVotes.toSorted((a, b) => b - a))
+    sums |= (votes > 1 ? sums | 1n : sums) << BigInt(votes);
+  return ((sums >> BigInt(target)) & 1n) === 1n;
 }
 
 /** Whether Corosync lowers the expected votes by itself when nodes leave. */

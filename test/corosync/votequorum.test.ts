@@ -1,3 +1,4 @@
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { corosyncCollector } from '../../exporter/collectors/corosync/collector.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
@@ -8,6 +9,7 @@ import {
 } from '../../exporter/corosync/votequorum.ts';
 import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/event.ts';
 import { describeQuorum } from '../../exporter/status/summary.ts';
 import { VotequorumFlag as Flag } from '../../src/index.ts';
@@ -265,6 +267,94 @@ test('without a nodelist, a replaced node does not count as a third node for two
   expect(found).not.toContain('CorosyncExpectedVotesTooLow');
   const withThirdMember = { ...buildCluster({ flags }), configuration };
   expect(listCheckIds(withThirdMember)).toContain('CorosyncExpectedVotesTooLow');
+});
+
+/** Builds a cluster with these votes, in which `auto_tie_breaker` is in effect. */
+function buildWithTieBreaker(
+  nodes: number[],
+  autoTieBreakerNode = 'lowest',
+  options = {},
+) {
+  const flags =
+    Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER | Flag.VOTEQUORUM_INFO_WAIT_FOR_ALL;
+  const state = buildCluster({ nodes, flags, ...options });
+  const configuration = {
+    ...(state.configuration as RunningCorosyncConfig),
+    autoTieBreakerNode,
+  };
+  return { ...state, configuration };
+}
+
+const findLowVotes = (state: ClusterState) =>
+  findProblems(state, 'CorosyncExpectedVotesTooLow');
+
+test('a tie breaker that gives quorum to a minority is reported, and refuses no reboot', () => {
+  const state = buildWithTieBreaker([1, 2]);
+  const configuration = { ...state.configuration, expectedVotes: 3 };
+  expect(findLowVotes({ ...state, configuration })).toMatchObject([
+    {
+      cause:
+        'after a split, auto_tie_breaker can give quorum to the side of node1 with 1 of 3 votes, while the other side has a majority',
+      blocksRebootOf: [],
+    },
+  ]);
+  expect(
+    findLowVotes(buildWithTieBreaker([1, 2], 'lowest', { absent: [1] })),
+  ).toHaveLength(1);
+  expect(findLowVotes(buildWithTieBreaker([1, 2], 'highest'))).toEqual([]);
+  expect(findLowVotes(buildWithTieBreaker([1, 1, 1]))).toEqual([]);
+  expect(findLowVotes(buildWithTieBreaker([1, 2], '7 8'))).toEqual([]);
+  expect(findLowVotes(buildWithTieBreaker([1, 2], 'lowest', { flags: 0 }))).toEqual([]);
+});
+
+test('the tie breaker is reported exactly if some split leaves both sides with quorum', async () => {
+  /** Tries every split with the conditions of are_we_quorate() in Corosync's votequorum.c. */
+  const hasTwoQuorums = (nodes: number[], tieBreakerIndex: number): boolean => {
+    const expected = nodes.reduce((sum, votes) => sum + votes, 0);
+    const quorum = Math.floor((expected + 2) / 2);
+    const isQuorate = (side: number): boolean => {
+      const members = nodes.filter((_, index) => side & (1 << index));
+      const total = members.reduce((sum, votes) => sum + votes, 0);
+      const winsTie =
+        total === Math.floor(expected / 2) &&
+        nodes.length - members.length < quorum &&
+        (side & (1 << tieBreakerIndex)) !== 0;
+      return total >= quorum || winsTie;
+    };
+    return Array.from({ length: 2 ** nodes.length }).some(
+      (_, side) => isQuorate(side) && isQuorate(~side),
+    );
+  };
+  const clusters = fc.tuple(
+    fc.array(fc.nat(4), { minLength: 2, maxLength: 6 }),
+    fc.nat(),
+  );
+  for (const [nodes, choice] of await fc.sample(clusters, { seed: 1, numRuns: 300 })) {
+    const index = choice % nodes.length;
+    const problems = findLowVotes(buildWithTieBreaker(nodes, `9 ${index + 1}`));
+    expect(problems.length > 0, `${nodes}, node${index + 1}`).toBe(
+      hasTwoQuorums(nodes, index),
+    );
+  }
+});
+
+test('the tie breaker is judged with the votes that last_man_standing has left', () => {
+  const flags =
+    Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER |
+    Flag.VOTEQUORUM_INFO_WAIT_FOR_ALL |
+    LAST_MAN;
+  expect(findLowVotes(buildWithTieBreaker([1, 2, 1], 'lowest', { flags }))).toEqual([]);
+  const state = buildWithTieBreaker([1, 2, 1], 'lowest', {
+    flags,
+    absent: [3],
+    needed: 2,
+  });
+  const votes = state.votes && { ...state.votes, nodeExpectedVotes: 3 };
+  expect(findLowVotes({ ...state, votes })).toHaveLength(1);
+});
+
+test('a tie breaker among billions of votes is reported without a search', () => {
+  expect(findLowVotes(buildWithTieBreaker([2e9, 2e9 + 1]))).toHaveLength(1);
 });
 
 test('an unreachable node that keeps quorum and is not fenced is a split-brain risk', () => {

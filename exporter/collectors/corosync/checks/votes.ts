@@ -9,6 +9,7 @@ import {
   countMajority,
   countVotesNeededElsewhere,
   countVotesWithoutNode,
+  findUnsafeTieBreaker,
   getNodeVotes,
   hasVotequorumFlag,
   isQnetdHostedOnNode,
@@ -105,16 +106,20 @@ export const CorosyncExpectedVotesTooLow = voteChecks.define({
       'Correct expected_votes in corosync.conf on all nodes, and see the runbook "Reload Corosync".',
   },
   needs: ['configuration', 'votes'],
+  uses: ['members'],
   find: findLowExpectedVotes,
 });
 
 /** Checks that quorum needs a majority of all votes: now, after a split and after a restart. */
 export function* findLowExpectedVotes(
-  state: FinderInputs<'configuration' | 'votes'>,
+  state: FinderInputs<'configuration' | 'votes', 'members'>,
   check: CheckDefinition<never>,
 ): Iterable<Problem> {
   const cause = explainLowQuorum(state);
-  if (cause === undefined) return;
+  if (cause === undefined) {
+    yield* findMinorityWithTieBreaker(state, check);
+    return;
+  }
   // A node that starts has the file's expected votes until it hears the others.
   const { nodes, expectedVotes } = state.configuration;
   const blocksRebootOf = nodes
@@ -123,8 +128,19 @@ export function* findLowExpectedVotes(
   yield createProblem(check, {}, { cause, command: SHOW_VOTES, blocksRebootOf });
 }
 
+function* findMinorityWithTieBreaker(
+  state: FinderInputs<'configuration' | 'votes', 'members'>,
+  check: CheckDefinition<never>,
+): Iterable<Problem> {
+  const tieBreaker = findUnsafeTieBreaker(state);
+  if (tieBreaker === undefined) return;
+  const expected = state.votes.nodeExpectedVotes;
+  const cause = `after a split, auto_tie_breaker can give quorum to the side of ${tieBreaker.name} with ${Math.floor(expected / 2)} of ${expected} votes, while the other side has a majority`;
+  yield createProblem(check, {}, { cause, command: SHOW_VOTES, blocksRebootOf: [] });
+}
+
 function explainLowQuorum(
-  state: FinderInputs<'configuration' | 'votes'>,
+  state: FinderInputs<'configuration' | 'votes', 'members'>,
 ): string | undefined {
   const { votes, configuration } = state;
   const total = countConfiguredVotes(state);
