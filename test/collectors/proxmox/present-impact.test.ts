@@ -110,9 +110,9 @@ test("a failed node's guests outside HA are counted by their last state, also af
   ).toEqual(['node3 was running 1 guest outside HA when it left (ct:200)']);
 });
 
-test('an exporter that started after the failure gives an upper bound', () => {
+test('an exporter that started after the failure does not claim that the guests were running', () => {
   expect(explainGuestsOfNode3([EXPIRED])).toEqual([
-    expect.stringContaining('up to 3 guests'),
+    'node3 has 3 guests outside HA (ct:200, ct:201 and vm:202). It is unknown what was running when the node left',
   ]);
 });
 
@@ -173,7 +173,7 @@ test('an exporter that restarts during the alert says that it does not know whic
     return findProblems(state, 'ProxmoxGuestsOutsideHaDown').map(({ cause }) => cause);
   };
   expect(explain('ProxmoxGuestsOutsideHaDown', 900)).toEqual([
-    expect.stringMatching(/^node3 is back .* unknown .*ct:200/),
+    'node3 is back after it left unexpectedly, with 2 stopped guests (ct:200 and ct:201). The exporter has restarted, so it is unknown what was running before the failure',
   ]);
   expect(explain('ProxmoxGuestsOutsideHaDown', 3600)).toEqual([]);
   expect(explain('CorosyncNodeVanished', 900)).toEqual([]);

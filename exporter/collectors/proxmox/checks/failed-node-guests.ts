@@ -65,16 +65,16 @@ export function* findUnmanagedGuestsOnFailedNodes(
       ({ node, condition = 'running' }) => node === name && condition === 'running',
     );
     if (guests.length === 0) continue;
-    // The run states are unknown if the exporter has started after the failure.
-    const bound = guests.every(({ condition }) => condition) ? '' : 'up to ';
+    const count = `${guests.length} ${pluralize('guest', guests.length)}`;
     const ids = formatList(guests.map((guest) => guest.id));
+    // The run states are unknown if the exporter has started after the failure.
+    const cause = guests.every(({ condition }) => condition)
+      ? `${name} was running ${count} outside HA when it left (${ids})`
+      : `${name} has ${count} outside HA (${ids}). It is unknown what was running when the node left`;
     yield createProblem(
       check,
       { node: name },
-      {
-        cause: `${name} was running ${bound}${guests.length} ${pluralize('guest', guests.length)} outside HA when it left (${ids})`,
-        command: sh`ping -c 3 ${name}`,
-      },
+      { cause, command: sh`ping -c 3 ${name}` },
     );
   }
 }
@@ -93,16 +93,16 @@ export function* findGuestsNotRestartedAfterNodeFailure(
       .map((guest) => guest.id)
       .filter((each) => interrupted === 'unknown' || interrupted.includes(each));
     if (ids.length === 0) continue;
-    const guests = `${ids.length} ${pluralize('guest', ids.length)} (${formatList(ids)})`;
+    const guests = `${pluralize('guest', ids.length)} (${formatList(ids)})`;
     const finding =
       interrupted === 'unknown'
-        ? `. The exporter has restarted, so it is unknown what ran there before. It does not run ${guests}`
-        : `, and no longer runs ${guests}`;
+        ? `with ${ids.length} stopped ${guests}. The exporter has restarted, so it is unknown what was running before the failure`
+        : `and no longer runs ${ids.length} ${guests}`;
     yield createProblem(
       check,
       { node: name },
       {
-        cause: `${name} is back after it left unexpectedly${finding}`,
+        cause: `${name} is back after it left unexpectedly, ${finding}`,
         command: { host: name, command: 'journalctl -b -u pve-guests' },
       },
     );
