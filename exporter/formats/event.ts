@@ -44,6 +44,7 @@ const EVIDENCE = unchangedObjectOf<AbsenceEvidence>({
   failedLinks: optional(NUMBERS),
   detectionMs: optional(DURATION_MS),
   restartedAt: optional(TIMESTAMP_MS),
+  restartedAfterCrashAt: optional(TIMESTAMP_MS),
   ranUntil: optional(TIMESTAMP_MS),
   approvedUntil: optional(TIMESTAMP_MS),
   mode: optional(oneOf('standby', 'maintenance')),

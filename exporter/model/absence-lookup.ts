@@ -59,10 +59,11 @@ export function isFailedStart(
   if (absence.kind !== 'shutDown' || previous === undefined) return false;
   const joinedAt = findRejoinTime(previous, events) ?? Infinity;
   if (joinedAt <= absence.time) return absence.time - joinedAt < FAILED_START_MS;
-  // The node has not joined in between, but can have run for long without quorum. After a
-  // failure, the time of that start is unknown.
-  if (previous.kind !== 'shutDown' && previous.kind !== 'left') return false;
-  return absence.time - (previous.restartedAt ?? Infinity) < FAILED_START_MS;
+  // The node has not joined in between, but can have run for long without quorum.
+  if (previous.kind === 'isolated' || previous.kind === 'leftUnexpectedly')
+    return false;
+  const startedAt = previous.restartedAt ?? previous.restartedAfterCrashAt ?? Infinity;
+  return absence.time - startedAt < FAILED_START_MS;
 }
 
 /** Whether a clean stop of a node follows too many others to be planned work, as in a reboot loop. */

@@ -54,6 +54,8 @@ export interface AbsenceEvidence {
   readonly wasShutdownRequested?: boolean | undefined;
   /** When its Corosync was first seen to run again, with or without quorum. */
   readonly restartedAt?: number | undefined;
+  /** The same after a crash. The history counts a crashed node as absent until it rejoins. */
+  readonly restartedAfterCrashAt?: number | undefined;
   /** No node that saw it leave has reported, so it can have left long before its `time`. */
   readonly wasUnseen?: boolean | undefined;
   /** No other node kept running. */

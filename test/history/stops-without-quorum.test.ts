@@ -37,3 +37,12 @@ test('an exit right after the start fires without the wait for planned work', as
   const script = 'stopCorosync 3, 1 min, restartCorosync 3 7, stopCorosync 3, 30 s';
   expect(await listAlerts(script)).toEqual(['unresponsive firing']);
 });
+
+test.each(['killCorosync 3, 1 min, restartCorosync 3 7', 'crash 1 2 3, 5 min, boot 3'])(
+  'so does an exit right after the start that follows a crash: %s',
+  async (script) => {
+    expect(await listAlerts(`${script}, stopCorosync 3, 30 s`)).toEqual([
+      'unresponsive firing',
+    ]);
+  },
+);
