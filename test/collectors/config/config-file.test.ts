@@ -43,27 +43,30 @@ test.each([
     'proc/self/net/udp': '',
   });
   linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/self/net/unix'));
-  expect(await new ConfigPathFinder(root, false).find()).toBe(expected);
+  expect(await new ConfigPathFinder(root).find()).toBe(expected);
 });
 
 test.each([
-  [0, '/usr/sbin/corosync', '/a.conf'],
-  [0, '/usr/sbin/corosync (deleted)', '/a.conf'],
-  [405, '/usr/sbin/corosync', DEFAULT_PATH],
-  [0, '/usr/bin/su', DEFAULT_PATH],
+  [0, '/usr/sbin/corosync', '-f', '/a.conf'],
+  [0, '/usr/sbin/corosync (deleted)', '-f', '/a.conf'],
+  [0, '/usr/sbin/corosync', '-t', DEFAULT_PATH],
+  [405, '/usr/sbin/corosync', '-f', DEFAULT_PATH],
+  [0, '/usr/bin/su', '-f', DEFAULT_PATH],
 ])(
-  'for root, a process of user %i that runs %s names %s',
-  async (uid, exe, expected) => {
+  'for root, a process of user %i that runs %s %s names %s',
+  async (uid, exe, option, expected) => {
     const root = createRoot({
       'proc/20/comm': 'corosync\n',
-      'proc/20/cmdline': 'corosync\0-c\0/a.conf\0',
+      'proc/20/cmdline': `corosync\0${option}\0-c\0/a.conf\0`,
       'proc/20/status': `Name:\tcorosync\nUid:${`\t${uid}`.repeat(4)}\n`,
       'proc/20/net/unix': '',
       'proc/self/net/udp': '',
     });
     linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/self/net/unix'));
     symlinkSync(exe, join(root, 'proc/20/exe'));
-    expect(await new ConfigPathFinder(root, true).find()).toBe(expected);
+    expect(await new ConfigPathFinder(root, { trustsOnlyRoot: true }).find()).toBe(
+      expected,
+    );
   },
 );
 

@@ -10,7 +10,7 @@ const ENVIRONMENT_FILES = ['etc/default/corosync', 'etc/sysconfig/corosync'];
 /** Finds the path of the corosync.conf that the local Corosync was started with. */
 export class ConfigPathFinder {
   readonly #root: string;
-  readonly #isRoot: boolean;
+  readonly #trustsOnlyRoot: boolean;
   /**
    * The process ID of Corosync from the last search. While it is still valid, /proc need not
    * be scanned again.
@@ -19,11 +19,11 @@ export class ConfigPathFinder {
 
   /**
    * Creates a finder that looks for proc, etc and run in the directory `root`. Any user can name
-   * a process "corosync", so a caller that runs as root trusts only a process of root.
+   * a process "corosync", so a caller that acts on the file as root sets `trustsOnlyRoot`.
    */
-  constructor(root = '/', isRoot = process.geteuid?.() === 0) {
+  constructor(root = '/', { trustsOnlyRoot = false } = {}) {
     this.#root = root;
-    this.#isRoot = isRoot;
+    this.#trustsOnlyRoot = trustsOnlyRoot;
   }
 
   /**
@@ -64,7 +64,8 @@ export class ConfigPathFinder {
       return (
         name === 'corosync\n' &&
         readInode(pid) === readInode('self') &&
-        (!this.#isRoot || isCorosyncOfRoot(`${proc}/${pid}`))
+        !isTestOfFiles(`${proc}/${pid}`) &&
+        (!this.#trustsOnlyRoot || isCorosyncOfRoot(`${proc}/${pid}`))
       );
     } catch {
       // The process has exited.
@@ -98,6 +99,10 @@ export class ConfigPathFinder {
     return readdir(join(this.#root, path)).catch(() => undefined);
   }
 }
+
+/** Whether a process is `corosync -t`, which `may-reboot` runs on a temporary copy of the file. */
+const isTestOfFiles = (directory: string): boolean =>
+  readFileSync(`${directory}/cmdline`, 'utf8').split('\0').includes('-t');
 
 /**
  * The user IDs are not enough: a setuid program takes its name from the link that started it.
