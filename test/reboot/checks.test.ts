@@ -97,6 +97,13 @@ describe('the answer of a check', () => {
     });
   });
 
+  test("a check runs in a session of its own, without the caller's terminal", async () => {
+    const { reason } = await runScript('cut -d " " -f 6 /proc/$$/stat; exit 1');
+    const ownSession = readFileSync('/proc/self/stat', 'utf8').split(' ')[5];
+    expect(reason).toMatch(/refuses: \d+\.$/);
+    expect(reason).not.toContain(` ${ownSession}.`);
+  });
+
   test('a timeout is unknown, and ends the children of the check', async () => {
     const check = writeCheck('sleep 300 & echo $! >"$0.pid"; wait');
     const verdict = await runCheck(check, { trustedUid, timeoutMs: 1_500 });

@@ -49,3 +49,12 @@ test.each([
   const { stdout } = runCheck('galera', 'timeout() { false; }', `${line}\n`);
   expect(stdout).toBe('cannot log in to node2 as the check_user check\n');
 });
+
+test.each(['galera', 'mariadb'])(
+  '%s lets a server ask for no file and no plugin',
+  (name) => {
+    const mocks =
+      'timeout() { case "$*" in *"--local-infile=0 --plugin-dir=/nonexistent "*) false ;; *) >marker ;; esac; }';
+    expect(runCheck(name, mocks)).toMatchObject({ status: 3, hasMarker: false });
+  },
+);
