@@ -70,10 +70,10 @@ test('the playbook releases the lock and stops, if a former primary would not re
   const { status, stdout, commands } = runTasks({
     yes: true,
     reason: '',
-    notRejoining: ['db'],
+    notRejoining: ['db\u009b'],
   });
   expect(status).not.toBe(0);
-  expect(stdout).toContain('Does not rejoin: db.');
+  expect(stdout).toContain('Does not rejoin: db?.');
   expect(commands).toEqual([ASK, 'corosync-exporter may-reboot --release']);
 });
 
