@@ -4,9 +4,7 @@ import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { exitImmediately } from '../../../src/libc.ts';
 import type { ExporterConfig } from '../../config/config.ts';
-import { ConfigError } from '../../config/config-error.ts';
 import type { ListenAddress } from '../../config/settings.ts';
 import { sendControlRequest } from '../control-socket.ts';
 import {
@@ -27,6 +25,7 @@ import {
 } from './findings.ts';
 import { checkHistory } from './history.ts';
 import { readClusterAfterStart } from './read-after-start.ts';
+import { checkUser, repeatAsServiceUser } from './service-user.ts';
 import { checkSettingsFile } from './settings-file.ts';
 import { checkWebServer } from './web-server.ts';
 
@@ -58,6 +57,7 @@ export async function runDoctor(
   configFile: string | undefined,
 ): Promise<void> {
   const user = demo ? DEMO_NOTE : checkUser();
+  if (user === undefined) return repeatAsServiceUser();
   const directory = await findControlSocketDirectory(config, demo);
   const state = await readClusterAfterStart(() => createOneShotMonitor(config, demo));
   const service = directory
@@ -98,41 +98,6 @@ const formatFinding = ({
   `${level.padEnd(4)}  ${text}`,
   ...details.map((line) => `        ${line}`),
 ];
-
-/**
- * Returns the `doctor` result that says which user the tests run as. Corosync always grants
- * access to root, so if the service user exists, root instead runs `doctor` again as that
- * user and exits with its status.
- */
-function checkUser(): DoctorTestResult {
-  const [uid, gid] = [process.getuid?.(), process.getgid?.()];
-  const serviceGroup = spawnSync('id', ['-g', EXPORTER_SERVICE_NAME], {
-    encoding: 'utf8',
-  });
-  const hasServiceUser = serviceGroup.status === 0;
-  if (uid !== 0) {
-    // The suggested commands would grant access to the wrong group.
-    if (hasServiceUser && Number(serviceGroup.stdout) !== gid)
-      throw new ConfigError(
-        'run doctor as root, so that it can test as the service user',
-      );
-    return { level: 'ok', text: `Testing as user ${uid}, group ${gid}` };
-  }
-  if (!hasServiceUser)
-    return {
-      level: 'note',
-      text: `The user ${EXPORTER_SERVICE_NAME} does not exist. Testing as root, which always has access to Corosync`,
-    };
-  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const { status } = spawnSync(
-    'runuser',
-    ['-u', EXPORTER_SERVICE_NAME, '--', ...command],
-    {
-      stdio: 'inherit',
-    },
-  );
-  return exitImmediately(status ?? 1);
-}
 
 const isServiceInstalled = (): boolean =>
   UNIT_DIRECTORIES.some((directory) =>
