@@ -40,6 +40,7 @@ function createReport(
   const directory = execFileSync('sh', ['-c', script, 'bug-report', ...args], {
     encoding: 'utf8',
     stdio: 'pipe',
+    timeout: 30_000,
     env: { PATH: `${root}/bin:${process.env.PATH}`, TMPDIR: root, LANG: 'C.UTF-8' },
   }).replace('.tar.gz\n', '');
   return Object.fromEntries(
