@@ -127,9 +127,12 @@ export function compareConfigHashes(
   a?: NodeReportSharedWithPeers,
   b?: NodeReportSharedWithPeers,
 ): ConfigAgreement {
-  const shared = (['configHash', 'knownKeysHash'] as const).filter(
-    (name) => a?.[name] !== undefined && b?.[name] !== undefined,
-  );
-  if (shared.length === 0) return 0;
-  return shared.every((name) => a?.[name] === b?.[name]) ? 1 : -1;
+  const all = compareHashes(a?.configHash, b?.configHash);
+  const known = compareHashes(a?.knownKeysHash, b?.knownKeysHash);
+  return all < 0 || known === 0 ? all : known;
+}
+
+function compareHashes(a: number | undefined, b: number | undefined): ConfigAgreement {
+  if (a === undefined || b === undefined) return 0;
+  return a === b ? 1 : -1;
 }
