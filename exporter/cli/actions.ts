@@ -13,7 +13,9 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     // The daemon trades peak speed for less memory. In the first line of main.ts,
     // these flags would make every command compile Node.js' own modules again.
     const { setFlagsFromString } = await import('node:v8');
-    setFlagsFromString('--no-opt --no-maglev --optimize-for-size');
+    setFlagsFromString(
+      '--no-opt --no-maglev --optimize-for-size --heap-growing-percent=20',
+    );
     const { startExporterDaemon } = await import('./serve/serve.ts');
     await startExporterDaemon(config, demo, configFile);
   },
