@@ -44,3 +44,32 @@ test.for([
     expect(body.includes('check="CorosyncExpectedVotesTooLow"')).toBe(hasTwoQuorums);
   },
 );
+
+test('a tie breaker with unequal votes leaves two quorums, until each node has one vote', async ({
+  onTestFinished,
+}) => {
+  const lab = await Lab.up({
+    nodes: 2,
+    configure: (text) =>
+      text
+        .replace('corosync_votequorum', '$&\n  auto_tie_breaker: 1\n  wait_for_all: 1')
+        .replace('nodeid: 2', '$&\n    quorum_votes: 2'),
+  });
+  onTestFinished(() => lab.down());
+  const exporter = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
+  const hasWarning = ({ body }) => body.includes('check="CorosyncExpectedVotesTooLow"');
+  await exporter.scrapeUntil(hasWarning);
+  lab.partition([1], [2]);
+  await lab.waitForMembership(1, [1], true);
+  await lab.waitForMembership(2, [2], true);
+  lab.heal();
+  await lab.waitForMembership(1, [1, 2], true);
+
+  for (const node of lab.nodes)
+    node.configure((text) => text.replace('quorum_votes: 2', 'quorum_votes: 1'));
+  expect((await lab.exec(1, 'corosync-cfgtool', ['-R'])).code).toBe(0);
+  await exporter.scrapeUntil((scrape) => !hasWarning(scrape));
+  lab.partition([1], [2]);
+  await lab.waitForMembership(1, [1], true);
+  await lab.waitForMembership(2, [2], false);
+});

@@ -23,6 +23,8 @@ export async function testStoppedPacemaker(suite: Suite): Promise<void> {
     );
     await step('the service runs', isServiceRunning);
 
+    // Each write makes a backup of the previous version.
+    machine.sh('crm_attribute --name batch-limit --update 10');
     machine.sh('systemctl stop pacemaker');
     await step('the service has stopped', () => !isServiceRunning());
     ok(await pollUntil(() => hasAlert('firing'), 160_000, 5_000), 'No alert has fired');
@@ -32,6 +34,10 @@ export async function testStoppedPacemaker(suite: Suite): Promise<void> {
         /^CRITICAL .*PacemakerNotRunning.*has enabled resources/s,
       ),
     );
+
+    machine.sh('rm /var/lib/pacemaker/cib/cib.xml*');
+    const hasEnded = await pollUntil(() => !hasAlert('firing'), 30_000, 5_000);
+    ok(!hasEnded, 'The alert has ended, although Pacemaker would load a backup');
 
     machine.sh('systemctl start pacemaker');
     await step('the check passes again', () => isServiceRunning() && !hasAlert());
