@@ -25,7 +25,7 @@ export async function testCorosyncFiles(
   timeoutMs: number = TIMEOUT_MS,
 ): Promise<CorosyncTestResult | undefined> {
   if (process.geteuid?.() !== 0) return undefined;
-  const path = await new ConfigPathFinder('/', { trustsOnlyRoot: true }).find();
+  const path = await new ConfigPathFinder('/', { verifiesProgram: true }).find();
   if (path === undefined) return undefined;
   // Latin-1 preserves every byte. Corosync itself reports a file that it cannot read.
   const text = await readFile(path, 'latin1').catch(() => '');

@@ -25,12 +25,12 @@ test.each([
   expect(await suggestCommand(path)).toContain(command);
 });
 
-// Root can read every file. doctor.system.test.ts runs the command.
+// Root can read every file. doctor.system.test.ts runs the command for the default path.
 test.skipIf(process.getuid?.() === 0)(
-  'doctor makes corosync.conf readable only for the group',
+  'doctor prints no command that opens up a file of another name',
   async () => {
-    expect(await suggestCommand(file)).toContain(
-      `chgrp ${process.getgid?.()} ${file} && chmod g=r ${file}`,
+    expect(await suggestCommand(file)).toBe(
+      `Next step: ls -l ${file}   # if this is Corosync's file, let group ${process.getgid?.()} read it`,
     );
   },
 );

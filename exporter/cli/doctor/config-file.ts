@@ -1,4 +1,5 @@
 import { access, constants, stat } from 'node:fs/promises';
+import { COROSYNC_CONF_PATH } from '../../collectors/corosync/checks/commands.ts';
 import { ConfigPathFinder } from '../../collectors/corosync/config/config-path.ts';
 import { sh } from '../../util/shell.ts';
 import type { DoctorTestResult } from './findings.ts';
@@ -25,12 +26,8 @@ async function findCause(path?: string): Promise<[cause: string, command: string
     return ['it is not a regular file of at most 1 MiB', sh`ls -l ${path}`];
   } catch (error) {
     const { code, syscall } = error as NodeJS.ErrnoException;
-    // The file can contain the key, so only the exporter's group gets access.
     if (syscall === 'access')
-      return [
-        `the exporter may not read ${path}`,
-        sh`chgrp ${String(process.getgid?.())} ${path} && chmod g=r ${path}`,
-      ];
+      return [`the exporter may not read ${path}`, suggestReadAccess(path)];
     return [
       `the exporter cannot find ${path} (${code})`,
       code === 'ENOENT'
@@ -38,4 +35,15 @@ async function findCause(path?: string): Promise<[cause: string, command: string
         : sh`namei -l ${path}   # the exporter needs the permission x on each directory`,
     ];
   }
+}
+
+/**
+ * The file can contain the key, so only the exporter's group gets access. Another path than the
+ * default comes from a command line, which a local user can fake with a setuid program.
+ */
+function suggestReadAccess(path: string): string {
+  const gid = String(process.getgid?.());
+  return path === COROSYNC_CONF_PATH
+    ? sh`chgrp ${gid} ${path} && chmod g=r ${path}`
+    : `${sh`ls -l ${path}`}   # if this is Corosync's file, let group ${gid} read it`;
 }

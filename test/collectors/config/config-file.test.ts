@@ -36,13 +36,21 @@ test.each([
     // This Corosync runs in a container.
     'proc/10/comm': 'corosync\n',
     'proc/10/cmdline': 'corosync\0-c\0/container.conf\0',
+    'proc/10/status': 'Uid:\t0\t0\t0\t0\n',
     'proc/10/net/unix': '',
+    // A local user has started this one.
+    'proc/15/comm': 'corosync\n',
+    'proc/15/cmdline': 'corosync\0-c\0/etc/shadow\0',
+    'proc/15/status': 'Uid:\t1000\t1000\t1000\t1000\n',
+    'proc/15/net/udp': '',
     'proc/20/comm': 'corosync\n',
+    'proc/20/status': 'Uid:\t0\t0\t0\t0\n',
     'proc/20/cmdline': `corosync ${args} `.replaceAll(' ', '\0'),
     'proc/20/net/unix': '',
     'proc/self/net/udp': '',
   });
   linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/self/net/unix'));
+  linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/15/net/unix'));
   expect(await new ConfigPathFinder(root).find()).toBe(expected);
 });
 
@@ -64,7 +72,7 @@ test.each([
     });
     linkSync(join(root, 'proc/20/net/unix'), join(root, 'proc/self/net/unix'));
     symlinkSync(exe, join(root, 'proc/20/exe'));
-    expect(await new ConfigPathFinder(root, { trustsOnlyRoot: true }).find()).toBe(
+    expect(await new ConfigPathFinder(root, { verifiesProgram: true }).find()).toBe(
       expected,
     );
   },

@@ -10,7 +10,7 @@ const ENVIRONMENT_FILES = ['etc/default/corosync', 'etc/sysconfig/corosync'];
 /** Finds the path of the corosync.conf that the local Corosync was started with. */
 export class ConfigPathFinder {
   readonly #root: string;
-  readonly #trustsOnlyRoot: boolean;
+  readonly #verifiesProgram: boolean;
   /**
    * The process ID of Corosync from the last search. While it is still valid, /proc need not
    * be scanned again.
@@ -19,11 +19,12 @@ export class ConfigPathFinder {
 
   /**
    * Creates a finder that looks for proc, etc and run in the directory `root`. Any user can name
-   * a process "corosync", so a caller that acts on the file as root sets `trustsOnlyRoot`.
+   * a process "corosync", so only one of root counts. A caller that gives the file to a program
+   * as root also sets `verifiesProgram`.
    */
-  constructor(root = '/', { trustsOnlyRoot = false } = {}) {
+  constructor(root = '/', { verifiesProgram = false } = {}) {
     this.#root = root;
-    this.#trustsOnlyRoot = trustsOnlyRoot;
+    this.#verifiesProgram = verifiesProgram;
   }
 
   /**
@@ -64,8 +65,9 @@ export class ConfigPathFinder {
       return (
         name === 'corosync\n' &&
         readInode(pid) === readInode('self') &&
+        runsAsRoot(`${proc}/${pid}`) &&
         !isTestOfFiles(`${proc}/${pid}`) &&
-        (!this.#trustsOnlyRoot || isCorosyncOfRoot(`${proc}/${pid}`))
+        (!this.#verifiesProgram || isProgramCorosync(`${proc}/${pid}`))
       );
     } catch {
       // The process has exited.
@@ -100,6 +102,9 @@ export class ConfigPathFinder {
   }
 }
 
+const runsAsRoot = (directory: string): boolean =>
+  /^Uid:\t0\t0\t/m.test(readFileSync(`${directory}/status`, 'utf8'));
+
 /** Whether a process is `corosync -t`, which `may-reboot` runs on a temporary copy of the file. */
 const isTestOfFiles = (directory: string): boolean =>
   readFileSync(`${directory}/cmdline`, 'utf8').split('\0').includes('-t');
@@ -108,8 +113,7 @@ const isTestOfFiles = (directory: string): boolean =>
  * The user IDs are not enough: a setuid program takes its name from the link that started it.
  * Only root can read `exe`, which ends in " (deleted)" after an upgrade.
  */
-const isCorosyncOfRoot = (directory: string): boolean =>
-  /^Uid:\t0\t0\t/m.test(readFileSync(`${directory}/status`, 'utf8')) &&
+const isProgramCorosync = (directory: string): boolean =>
   /\/corosync( \(deleted\))?$/.test(readlinkSync(`${directory}/exe`));
 
 /**
