@@ -268,9 +268,11 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     return { ...failure, kind: 'leftUnexpectedly', evidence };
   }
 
-  const othersKeptQuorum = rings
-    .slice(lastRing.index, firstRingWithout.index)
-    .every((ring) => ring.quorate || ring.members.includes(nodeId));
+  const othersKeptQuorum =
+    !haveOthersRebooted(gap) &&
+    rings
+      .slice(lastRing.index, firstRingWithout.index)
+      .every((ring) => ring.quorate || ring.members.includes(nodeId));
   if (!othersKeptQuorum && rejoinRing.startedAt - outage.detectedAt < REJOIN_GRACE_MS)
     return undefined;
   const ownRecord = wasStuck
@@ -283,6 +285,12 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
       );
   return { ...failure, kind: 'isolated', evidence: { approvedUntil, ownRecord } };
 }
+
+/** Whether the other nodes have rebooted. Their exporters can start too late to record a ring without quorum. */
+const haveOthersRebooted = ({ lastRing, firstRingWithout }: Gap): boolean =>
+  firstRingWithout.records.every(({ nodeId, bootId }) =>
+    lastRing.records.some((old) => old.nodeId === nodeId && old.bootId !== bootId),
+  );
 
 /**
  * Returns a node's first record after a restart, if it is of the other side of a split: a quorate
