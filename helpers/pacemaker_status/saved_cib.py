@@ -103,8 +103,9 @@ def find_saved_cib() -> Optional[str]:
     if cib_name in names:
         return SAVED_CIB_PATH
     # The numbers in the names wrap around, so Pacemaker goes by the ctime.
-    backups = [os.path.join(directory, name) for name in names if name.startswith('cib-') and not name.endswith('.sig')]
-    return max(filter(os.path.isfile, backups), key=os.path.getctime, default=None)
+    paths = [os.path.join(directory, name) for name in names if name.startswith('cib-') and not name.endswith('.sig')]
+    backups = [path for path in paths if os.path.isfile(path)]
+    return max(backups, key=os.path.getctime) if backups else None
 
 
 def classify_saved_cib(path: str) -> Tuple[str, float]:
