@@ -157,7 +157,8 @@ async function checkReport(
   incident: RegExp,
   expected: Readonly<Record<string, RegExp>>,
 ): Promise<void> {
-  const archive = node.sh(COMMAND).trim();
+  // curl tells the operator on stderr if it cannot reach the exporter.
+  const archive = node.sh(`${COMMAND} 2>/dev/null`).trim();
   const directory = mkdtempSync(join(tmpdir(), 'corosync-exporter-report-'));
   try {
     const copy = join(directory, 'archive');
