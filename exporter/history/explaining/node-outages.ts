@@ -1,6 +1,9 @@
 import type { AbsenceEvidence, NodeDepartureKind } from '../../model/absence.ts';
 import type { ShutdownAnnouncer } from '../../model/event.ts';
-import type { StallPercentByResource } from '../../model/membership-record.ts';
+import type {
+  MembershipRecord,
+  StallPercentByResource,
+} from '../../model/membership-record.ts';
 import type { FractionalRingSequence } from '../../model/ring-position.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from '../clocks/clock-offset.ts';
 import {
@@ -269,7 +272,7 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   }
 
   const othersKeptQuorum =
-    !haveOthersRebooted(gap) &&
+    !haveOthersRebooted(gap, rings) &&
     rings
       .slice(lastRing.index, firstRingWithout.index)
       .every((ring) => ring.quorate || ring.members.includes(nodeId));
@@ -286,11 +289,25 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   return { ...failure, kind: 'isolated', evidence: { approvedUntil, ownRecord } };
 }
 
-/** Whether the other nodes have rebooted. Their exporters can start too late to record a ring without quorum. */
-const haveOthersRebooted = ({ lastRing, firstRingWithout }: Gap): boolean =>
-  firstRingWithout.records.every(({ nodeId, bootId }) =>
-    lastRing.records.some((old) => old.nodeId === nodeId && old.bootId !== bootId),
-  );
+/**
+ * Whether so many of the other nodes have rebooted that the rest was a minority. Their exporters
+ * can start too late to record a ring without quorum.
+ */
+function haveOthersRebooted(
+  { lastRing, firstRingWithout: { members, records } }: Gap,
+  rings: readonly ReconstructedRing[],
+): boolean {
+  const rebooted = members.filter((id) => {
+    const isOwn = ({ nodeId }: MembershipRecord): boolean => nodeId === id;
+    const before = rings
+      .findLast((ring) => ring.index <= lastRing.index && ring.records.some(isOwn))
+      ?.records.findLast(isOwn);
+    const after = records.find(isOwn);
+    return before && after && before.bootId !== after.bootId;
+  });
+  // The missing node has a vote too.
+  return members.length - rebooted.length < (members.length + 1) / 2;
+}
 
 /**
  * Returns a node's first record after a restart, if it is of the other side of a split: a quorate
