@@ -10,6 +10,7 @@ import {
   findQuorumConflict,
 } from '../collectors/corosync/config/quorum-conflicts.ts';
 import type { CorosyncTestResult } from '../model/reboot.ts';
+import { explainForeignControl } from '../util/root-only.ts';
 import { truncate } from '../util/text.ts';
 
 /** The test resolves the names of all nodes, which can hang. */
@@ -19,7 +20,7 @@ const MAX_MESSAGE_LENGTH = 200;
 /**
  * Asks Corosync whether it would start with its files, with `corosync -t`. That only reads
  * them. Resolves to undefined if the test cannot run: without root, which alone can read the
- * key, without the path of corosync.conf, or without the program, as in a container.
+ * key, without a trustworthy path of corosync.conf, or without the program, as in a container.
  */
 export async function testCorosyncFiles(
   timeoutMs: number = TIMEOUT_MS,
@@ -27,6 +28,14 @@ export async function testCorosyncFiles(
   if (process.geteuid?.() !== 0) return undefined;
   const path = await new ConfigPathFinder('/', { verifiesProgram: true }).find();
   if (path === undefined) return undefined;
+  // A user's process can pose as Corosync between two reads of /proc, and so choose the path.
+  try {
+    if (path !== COROSYNC_CONF_PATH && (await explainForeignControl(path)))
+      return undefined;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    return { outcome: 'rejected', message: `cannot read ${path}: ${code ?? message}` };
+  }
   // Latin-1 preserves every byte. Corosync itself reports a file that it cannot read.
   const text = await readFile(path, 'latin1').catch(() => '');
   const result =

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { askWithChecks } from '../../exporter/cli/may-reboot/checks/ask.ts';
 import { planChecks } from '../../exporter/cli/may-reboot/checks/plan.ts';
-import { explainForeignControl } from '../../exporter/cli/may-reboot/checks/root-only.ts';
 import { runCheck } from '../../exporter/cli/may-reboot/checks/run.ts';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 import {
@@ -26,6 +25,7 @@ import {
 } from '../../exporter/formats/reboot-command-input.ts';
 import type { RebootAnswer, RebootRequest } from '../../exporter/model/reboot.ts';
 import { listOwnChecks } from '../../exporter/reboot/own-checks.ts';
+import { explainForeignControl } from '../../exporter/util/root-only.ts';
 import { readProcessStat } from '../lab/processes.ts';
 import { decideReboot } from '../support/reboot.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';

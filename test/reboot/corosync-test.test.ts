@@ -1,9 +1,17 @@
-import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ConfigPathFinder } from '../../exporter/collectors/corosync/config/config-path.ts';
 import { testCorosyncFiles } from '../../exporter/reboot/corosync-test.ts';
 import { tempDir } from '../support/temp-dir.ts';
+
+// Any user can run these tests, so that user's files count as root's.
+vi.mock(import('../../exporter/util/root-only.ts'), async (importOriginal) => {
+  const { explainForeignControl } = await importOriginal();
+  return {
+    explainForeignControl: (path) => explainForeignControl(path, process.getuid?.()),
+  };
+});
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -18,7 +26,7 @@ const rejected = (message: unknown) => ({ outcome: 'rejected', message });
 function install(text: string, script: string): string {
   const directory = mkdtempSync(join(tempDir, 'corosync-'));
   const file = join(directory, 'corosync.conf');
-  writeFileSync(file, text);
+  writeFileSync(file, text, { mode: 0o644 });
   writeFileSync(join(directory, 'corosync'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   vi.stubEnv('PATH', `${directory}:${process.env.PATH}`);
   vi.spyOn(process, 'geteuid').mockReturnValue(0);
@@ -103,4 +111,18 @@ test('a file at an unknown path is not tested', async () => {
   install(VALID, 'exit 0');
   vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(undefined);
   expect(await testCorosyncFiles()).toBeUndefined();
+});
+
+test.each(['corosync.conf', '.'])(
+  'the file is not tested if another user can write %s',
+  async (name) => {
+    chmodSync(join(install(VALID, 'exit 0'), name), 0o777);
+    expect(await testCorosyncFiles()).toBeUndefined();
+  },
+);
+
+test('a missing file is rejected without a test, before another user can create it', async () => {
+  const file = join(install(VALID, 'exit 0'), 'corosync.conf');
+  rmSync(file);
+  expect(await testCorosyncFiles()).toEqual(rejected(`cannot read ${file}: ENOENT`));
 });

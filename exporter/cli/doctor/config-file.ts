@@ -18,7 +18,7 @@ async function findCause(path?: string): Promise<[cause: string, command: string
   if (path === undefined)
     return [
       'its path is unknown',
-      'pgrep -a corosync   # the option -c needs an absolute path',
+      'pgrep -a corosync   # it must run as root, and its option -c needs an absolute path',
     ];
   try {
     await stat(path);

@@ -2,12 +2,12 @@ import { type ExecFileException, execFile } from 'node:child_process';
 import { access, constants } from 'node:fs/promises';
 import { type RebootVerdict, SAFE } from '../../../model/reboot.ts';
 import { describeUnchecked } from '../../../model/reboot-check.ts';
+import { explainForeignControl } from '../../../util/root-only.ts';
 import { sh } from '../../../util/shell.ts';
 import { truncate } from '../../../util/text.ts';
 import { DOCS_URL } from '../../../util/version.ts';
 import { CLEAN_ENVIRONMENT } from './environment.ts';
 import type { RebootCheck } from './plan.ts';
-import { explainForeignControl } from './root-only.ts';
 
 const TIMEOUT_MS = 30_000;
 const MAX_REASON_LENGTH = 300;
