@@ -165,9 +165,9 @@ spec:
               )
               and on (cluster, instance) (corosync_up == 1 and up == 1)
               unless on (cluster) (
-                group by (cluster) (ALERTS{alertname="CorosyncQuorumLost"})
+                group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"} and last_over_time(ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"}[3m]))
                 and on (cluster) corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
-                unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
+                  unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
               )
               or ALERTS{alertname="CorosyncNodeWithoutQuorum"} and on (cluster) last_over_time(corosync_quorum_quorate[160s]) == 1
             )
@@ -222,19 +222,16 @@ spec:
                 and last_over_time(corosync_up[160s]) == 1
                 and (up == 1 or idelta(up[160s]) < 0)
             )
-            or (
-              group by (cluster) (ALERTS{alertname="CorosyncQuorumLost"})
-              and on (cluster) corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
-              unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
-            )
-            or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"})
-              and on (cluster) (ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} offset 35s)
-            or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"})
-              and on (cluster) (
-                corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}
+            or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"} and last_over_time(ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"}[3m]))
+            and on (cluster) (
+              corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
+                unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
+              or ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"}
+                unless on (cluster, alertname) ALERTS{alertname=~"CorosyncNodeMissing|CorosyncNodeWithoutQuorum"} offset 35s
+              or corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}
                 unless on (cluster, check) corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"} offset 4m
                 unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")
-              )
+            )
           labels:
             severity: critical
             component: corosync
@@ -284,8 +281,10 @@ spec:
               and on (cluster, instance) (corosync_up == 1 and up == 1)
             ) >= 3
             and on (cluster) corosync_quorum_losses_total - min_over_time(corosync_quorum_losses_total[5m]) >= 3
-            or group by (cluster) (ALERTS{alertname="CorosyncQuorumFlapping", alertstate="firing"})
-              and on (cluster) (last_over_time(corosync_quorum_quorate[160s]) unless corosync_quorum_quorate)
+            or group by (cluster) (ALERTS{alertname="CorosyncQuorumFlapping", alertstate="firing"} and last_over_time(ALERTS{alertname="CorosyncQuorumFlapping", alertstate="firing"}[3m]))
+            and on (cluster) (
+              last_over_time(corosync_quorum_quorate[160s]) unless corosync_quorum_quorate
+            )
           labels:
             severity: critical
             component: corosync
@@ -336,22 +335,18 @@ spec:
               and count_over_time(corosync_up[160s]) < 3
               unless count_over_time(up[55s]) > 1
             )
-            or (
-              group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
-              and on (cluster) (
+            or group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"} and last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[3m]))
+            and on (cluster) (
+              (
                 corosync_health_check{check=~"CorosyncNodeWithoutQuorum|CorosyncSyncStuck", state="pending"}
                 or corosync_quorum_lost_seconds > 0 <= 50
-              )
-              unless on (cluster) last_over_time(corosync_quorum_quorate[47s]) == 1
-            )
-            or group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
-              and on (cluster) (ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} offset 35s)
-            or group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
-              and on (cluster) (
-                corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}
+              ) unless on (cluster) last_over_time(corosync_quorum_quorate[47s]) == 1
+              or ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"}
+                unless on (cluster, alertname) ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} offset 35s
+              or corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}
                 unless on (cluster, check) corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"} offset 4m
                 unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")
-              )
+            )
           for: 45s
           labels:
             severity: critical
@@ -397,8 +392,10 @@ spec:
                 and on (cluster, instance) last_over_time(corosync_quorum_quorate[65s]) == 1
               ) > 0 < 1
             )
-            or group by (cluster) (ALERTS{alertname="CorosyncSplitBrain", alertstate="firing"})
-              and on (cluster) (last_over_time(corosync_quorum_quorate[160s]) unless corosync_quorum_quorate)
+            or group by (cluster) (ALERTS{alertname="CorosyncSplitBrain", alertstate="firing"} and last_over_time(ALERTS{alertname="CorosyncSplitBrain", alertstate="firing"}[3m]))
+            and on (cluster) (
+              last_over_time(corosync_quorum_quorate[160s]) unless corosync_quorum_quorate
+            )
           for: 75s
           labels:
             severity: critical

@@ -96,44 +96,49 @@ or corosync_quorum_lost_seconds > 150
   and on (cluster) ${RECENTLY_QUORATE_NODES}`;
 
 /**
- * Clusters that have just regained quorum, before the next scrape of the nodes that reported the
- * loss. Those nodes then report at once which others are still missing.
+ * Selects the clusters whose alert Alertmanager still has. After an outage of Prometheus, an old
+ * ALERTS stays visible for five minutes, but Alertmanager can have resolved that alert after three.
  */
-const RECOVERING_CLUSTERS = dedent(`
-  group by (cluster) (ALERTS{alertname="CorosyncQuorumLost"})
-  and on (cluster) corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
-  unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)`);
+function selectOpenAlert(alert: string): string {
+  const selector = `ALERTS{alertname="${alert}", alertstate="firing"}`;
+  return `group by (cluster) (${selector} and last_over_time(${selector}[3m]))`;
+}
 
-/** Nodes that have recently reported on their quorum, but not in the latest scrape. */
+/** Keeps a cluster's alert firing while one of the conditions has a series for that cluster. */
+const prolong = (alert: string, ...conditions: readonly string[]): string =>
+  `or ${selectOpenAlert(alert)}\nand on (cluster) ${nest(conditions.join('\nor '))}`;
+
+/**
+ * After an outage, nodes that still report it in the 30 seconds after quorum has returned. At their
+ * next scrape, they report at once which others are still missing.
+ */
+const RECOVERING_NODES = dedent(`
+  corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
+    unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)`);
+
+/** Nodes that have recently reported on their quorum, but not in the latest scrape. That proves no end of an alert. */
 const UNHEARD_NODES = `last_over_time(corosync_quorum_quorate[${MEMORY}]) unless corosync_quorum_quorate`;
 
-/** Keeps a cluster's alert firing while a node's data is missing, because that proves no end. */
-const prolongWhileUnheard = (alert: string): string =>
-  `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})\n  and on (cluster) (${UNHEARD_NODES})`;
-
 /**
- * Keeps a cluster's alert firing while a successor is new. Alertmanager sends a new alert only after
- * its `group_wait`, usually 30 seconds, so the receiver would have no open alert meanwhile.
+ * Selects the alerts that have just begun. Alertmanager sends a new alert only after its
+ * `group_wait`, usually 30 seconds, so its predecessor must stay open meanwhile.
  */
-function overlapWithSuccessors(alert: string, successors: string): string {
-  const selector = `ALERTS{alertname=~"${successors}"}`;
-  return `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})\n  and on (cluster) (${selector} unless on (cluster, alertname) ${selector} offset 35s)`;
+function selectNewAlerts(pattern: string): string {
+  const selector = `ALERTS{alertname=~"${pattern}"}`;
+  return `${selector}\n  unless on (cluster, alertname) ${selector} offset 35s`;
 }
 
+const SERVICE_CHECKS =
+  'corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}';
+
 /**
- * Keeps an outage's alert firing while the services have not come back, for up to four minutes after
- * each check that says so has appeared. The alert of that check has then taken over.
+ * The checks that say that the services have not come back, for up to four minutes after each has
+ * appeared. The alert of that check has then taken over.
  */
-function prolongUntilServicesReturn(alert: string): string {
-  const checks =
-    'corosync_health_check{check=~"Pacemaker(Down|NotRunning|ResourceDown|ResourceStarting)"}';
-  return `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})
-  and on (cluster) (
-    ${checks}
-    unless on (cluster, check) ${checks} offset 4m
-    unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")
-  )`;
-}
+const NEW_SERVICE_CHECKS = dedent(`
+  ${SERVICE_CHECKS}
+    unless on (cluster, check) ${SERVICE_CHECKS} offset 4m
+    unless on (cluster, check) label_replace(pacemaker_up == 1, "check", "PacemakerDown", "", "")`);
 
 /**
  * The time within which the losses of all nodes count as one interruption. It spans a failed scrape
@@ -172,7 +177,7 @@ export const quorumRules: readonly Rule[] = [
         [
           nest(NODES_OUTSIDE_QUORUM),
           'and on (cluster, instance) (corosync_up == 1 and up == 1)',
-          `unless on (cluster) ${nest(RECOVERING_CLUSTERS)}`,
+          `unless on (cluster) ${nest(`${selectOpenAlert('CorosyncQuorumLost')}\nand on (cluster) ${RECOVERING_NODES}`)}`,
           `or ALERTS{alertname="${NO_QUORUM.id}"} and on (cluster) last_over_time(corosync_quorum_quorate[${MEMORY}]) == 1`,
         ].join('\n'),
       )}`,
@@ -202,12 +207,12 @@ export const quorumRules: readonly Rule[] = [
       )}`,
       `and on (cluster) (${NODES_SCRAPED_TWICE})`,
       `unless on (cluster) ${nest(QUORATE_NODES)}`,
-      `or ${nest(RECOVERING_CLUSTERS)}`,
-      overlapWithSuccessors(
+      prolong(
         'CorosyncQuorumLost',
-        `CorosyncNodeMissing|${NO_QUORUM.id}`,
+        RECOVERING_NODES,
+        selectNewAlerts(`CorosyncNodeMissing|${NO_QUORUM.id}`),
+        NEW_SERVICE_CHECKS,
       ),
-      prolongUntilServicesReturn('CorosyncQuorumLost'),
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ or $labels.cluster "" }}' },
     annotations: annotateFromCheck(
@@ -230,7 +235,7 @@ export const quorumRules: readonly Rule[] = [
         ${QUORUM_ENDS} - min_over_time(${QUORUM_ENDS}[5m])
         and on (cluster, instance) (corosync_up == 1 and up == 1)
       ) >= 3
-      and on (cluster) ${QUORUM_LOSSES} - min_over_time(${QUORUM_LOSSES}[5m]) >= 3`)}\n${prolongWhileUnheard('CorosyncQuorumFlapping')}`,
+      and on (cluster) ${QUORUM_LOSSES} - min_over_time(${QUORUM_LOSSES}[5m]) >= 3`)}\n${prolong('CorosyncQuorumFlapping', UNHEARD_NODES)}`,
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(describeClusterAlert('CorosyncQuorumFlapping')),
   },
@@ -288,18 +293,16 @@ const NODES_MISSED_ONCE = dedent(`
   unless count_over_time(up[55s]) > 1`);
 
 /**
- * Silent clusters whose first nodes are back without quorum, before the alert about that fires.
+ * The first nodes of a silent cluster that are back without quorum, before the alert about that fires.
  * The gauge covers exporters without working checks, and the wait for a new target's second scrape.
  * A quorate node proves that the start is over, even if a pending check has outlived a restart of
  * Prometheus.
  */
-const STARTING_CLUSTERS = dedent(`
-  group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
-  and on (cluster) (
+const STARTING_NODES = dedent(`
+  (
     corosync_health_check{check=~"${NO_QUORUM.id}|${CorosyncSyncStuck.id}", state="pending"}
     or corosync_quorum_lost_seconds > 0 <= ${(NO_QUORUM.forSeconds ?? 0) + 30}
-  )
-  unless on (cluster) last_over_time(corosync_quorum_quorate[${GRACE}]) == 1`);
+  ) unless on (cluster) last_over_time(corosync_quorum_quorate[${GRACE}]) == 1`);
 
 /**
  * What the quorate nodes say about each node: 0 from one that misses it, and 1 from the node
@@ -321,7 +324,7 @@ export const reachabilityRules: readonly Rule[] = [
     comment:
       'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.\nAt one scrape a minute, a quorate node must miss two.\nIf the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.\nIt overlaps with its successor for 35s, and lasts until the services are back.',
     alert: 'CorosyncSilent',
-    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nunless on (cluster) ${nest(NODES_MISSED_ONCE)}\nor ${nest(STARTING_CLUSTERS)}\n${overlapWithSuccessors('CorosyncSilent', 'CorosyncQuorumLost|CorosyncNodeMissing')}\n${prolongUntilServicesReturn('CorosyncSilent')}`,
+    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nunless on (cluster) ${nest(NODES_MISSED_ONCE)}\n${prolong('CorosyncSilent', STARTING_NODES, selectNewAlerts('CorosyncQuorumLost|CorosyncNodeMissing'), NEW_SERVICE_CHECKS)}`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(
@@ -338,7 +341,7 @@ export const reachabilityRules: readonly Rule[] = [
     alert: 'CorosyncSplitBrain',
     expr: `count by (cluster) ${nest(
       `avg by (cluster, node_id, node) ${nest(QUORATE_VIEWS)} > 0 < 1`,
-    )}\n${prolongWhileUnheard('CorosyncSplitBrain')}`,
+    )}\n${prolong('CorosyncSplitBrain', UNHEARD_NODES)}`,
     for: '75s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(describeClusterAlert('CorosyncSplitBrain')),

@@ -75,6 +75,32 @@ test('CorosyncSilent ends when quorum returns during a restart of Prometheus', (
   expect(outcome.violations).toEqual([]);
 });
 
+test('CorosyncQuorumLost does not fire again if quorum has returned during an outage of Prometheus', () => {
+  const outcome = play([
+    createFault('power', [250, 475], [2, 3]),
+    createFault('prometheus', [419, 632]),
+  ]);
+  expect(listNames(outcome)).toEqual(expect.arrayContaining(['CorosyncQuorumLost']));
+  expect(outcome.alerts.filter(({ firedAt }) => firedAt > 632)).toEqual([]);
+});
+
+test.each([
+  [120, 'stays open', 1],
+  [213, 'fires again', 2],
+])(
+  'if quorum is still lost after %i s without Prometheus, CorosyncQuorumLost %s',
+  (seconds, _, count) => {
+    const { alerts } = play([
+      createFault('power', [250, 900], [2, 3]),
+      createFault('prometheus', [419, 419 + seconds]),
+    ]);
+    const pages = alerts.filter(({ name }) => name === 'CorosyncQuorumLost');
+    expect(pages).toHaveLength(count);
+    expect(pages.at(-1)?.firedAt).toBeLessThanOrEqual(419 + seconds + 45);
+    expect(pages.at(-1)?.lastFiredAt).toBeGreaterThanOrEqual(900);
+  },
+);
+
 test('CorosyncSilent is not later for a cluster that Prometheus has only just begun to scrape', () => {
   const outage = createFault('power', [400, 700], ALL);
   const [usual, early] = [[], [createFault('prometheus', [100, 385])]].map(
