@@ -45,7 +45,8 @@ const createScenario = (isMetricsOnly: boolean): NotificationScenario => ({
     const text = `${cluster.alertmanagers.get('ordinary')?.findDelivery(QUORUM_LOST)?.annotations.description}`;
     cluster.findings.push({
       text,
-      isViolation: !/Cause: The partition of node\d has 1 of 3 votes/.test(text),
+      isViolation:
+        !/Cause: (node\d) reports: The partition of \1 has 1 of 3 votes/.test(text),
     });
     end();
     lab.heal();

@@ -66,7 +66,7 @@ function checkDeliveredTexts(
   alert: string,
   armed: readonly number[],
 ): void {
-  const expected = armed.map((nodeid) => `node${nodeid}`).join(' and ');
+  const expected = armed.map((nodeid) => `node${nodeid}`).join(', ');
   const texts = [
     ...Array.from(alertmanagers, ([setup, each]) => [
       `${setup}: description`,
@@ -83,13 +83,16 @@ function checkDeliveredTexts(
   ];
   for (const [name, text = ''] of texts) {
     const [, named = ''] = /Cause: (.*) reported an armed watchdog/.exec(text) ?? [];
+    const [preface = '', quotation] = text.split(/node\d reports: /);
     findings.push({
       text: `${name}: ${text}`,
       isViolation:
-        !text ||
         named !== expected ||
-        (!expected && text.includes('watchdog')) ||
-        /this node|they keep running/i.test(text),
+        (!expected && preface.includes('watchdog')) ||
+        quotation === undefined ||
+        // Only a quotation says which node "this node" is.
+        /this node/i.test(preface) ||
+        /they keep running/i.test(text),
     });
   }
 }
@@ -109,7 +112,8 @@ const createSwitchFailure = (
         expectDelivery(cluster, QUORUM_LOST, 45 + DELIVERY_SECONDS),
         waitSeconds(WATCHDOG_SECONDS).then(() => cutPower(cluster.site, ...armed)),
       ]);
-      checkDeliveredTexts(cluster, QUORUM_LOST, armed);
+      // The earlier release has no gauge for its watchdog.
+      checkDeliveredTexts(cluster, QUORUM_LOST, release === 'current' ? armed : []);
     }),
 });
 
