@@ -282,7 +282,8 @@ export const corosyncFaults = {
   splitBrain: {
     name: 'an isolated node is forced to be quorate (split brain)',
     requiredAlerts: ['CorosyncSplitBrain', NODE3_VANISHED],
-    firesWithinSeconds: 120,
+    // The split takes up to 10 s. Two scrapes, an evaluation and the rule's `for` follow.
+    firesWithinSeconds: 10 + 30 + 15 + 75,
     async inject({ lab, run }) {
       lab.partition([1, 2], [3]);
       await lab.waitForMembership(3, [3], false);
