@@ -33,6 +33,7 @@ export function decodeCommandInput([
 
 function decodeCorosyncTest(value: unknown): CorosyncTestResult | undefined {
   const { outcome, message } = Object(value);
-  if (outcome === 'rejected') return { outcome, message: String(message) };
+  if (outcome === 'rejected' || outcome === 'untrusted')
+    return { outcome, message: String(message) };
   return outcome === 'accepted' || outcome === 'timeout' ? { outcome } : undefined;
 }

@@ -145,7 +145,7 @@ export interface RebootRequest {
 /** Whether Corosync would start with its configuration and key files. */
 export type CorosyncTestResult =
   | { readonly outcome: 'accepted' | 'timeout' }
-  | { readonly outcome: 'rejected'; readonly message: string };
+  | { readonly outcome: 'rejected' | 'untrusted'; readonly message: string };
 
 /** What only the command can add to a `RebootRequest`, through the control socket. */
 export type RebootCommandInput = Pick<

@@ -20,7 +20,7 @@ const MAX_MESSAGE_LENGTH = 200;
 /**
  * Asks Corosync whether it would start with its files, with `corosync -t`. That only reads
  * them. Resolves to undefined if the test cannot run: without root, which alone can read the
- * key, without a trustworthy path of corosync.conf, or without the program, as in a container.
+ * key, without the path of corosync.conf, or without the program, as in a container.
  */
 export async function testCorosyncFiles(
   timeoutMs: number = TIMEOUT_MS,
@@ -30,8 +30,8 @@ export async function testCorosyncFiles(
   if (path === undefined) return undefined;
   // A user's process can pose as Corosync between two reads of /proc, and so choose the path.
   try {
-    if (path !== COROSYNC_CONF_PATH && (await explainForeignControl(path)))
-      return undefined;
+    const message = path !== COROSYNC_CONF_PATH && (await explainForeignControl(path));
+    if (message) return { outcome: 'untrusted', message };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     return { outcome: 'rejected', message: `cannot read ${path}: ${code ?? message}` };

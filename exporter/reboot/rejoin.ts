@@ -25,6 +25,16 @@ export const corosyncTestBlocker: ExporterRebootBlocker = {
           permanent: true,
           nextStep: 'Correct the file, and ask again.',
         };
+      case 'untrusted':
+        return {
+          kind: 'unknown',
+          code: 'CorosyncFileUntrusted',
+          reason: `It is unknown whether Corosync would start again on ${name}. Its corosync.conf was not tested, because ${corosyncTest.message}.`,
+          permanent: true,
+          nextStep:
+            'Let only root change corosync.conf and its directories, and ask again.',
+          unproven: [`whether Corosync would start on ${name}`],
+        };
       case 'timeout':
         return {
           kind: 'unknown',

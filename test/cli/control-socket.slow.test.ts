@@ -122,6 +122,18 @@ describe('may-reboot', () => {
     },
   );
 
+  test.each([
+    { outcome: 'accepted' },
+    { outcome: 'timeout' },
+    { outcome: 'untrusted', message: '/srv does not belong to root' },
+  ] as const)('passes the outcome $outcome of corosync -t', async (corosyncTest) => {
+    const mayReboot = vi.fn(async () => ({ yes: true, reason: '' }));
+    const directory = await serve({ 'may-reboot': mayReboot });
+    const input = { corosyncTest, acceptsUnknown: false };
+    await sendControlRequest(directory, 'may-reboot', undefined, { input });
+    expect(mayReboot.mock.calls).toEqual([[undefined, input]]);
+  });
+
   test("passes the command's findings to the exporter, unless they are malformed", async () => {
     const mayReboot = vi.fn(async () => ({ yes: true, reason: '' }));
     const directory = await serve({ 'may-reboot': mayReboot });

@@ -116,8 +116,13 @@ test('a file at an unknown path is not tested', async () => {
 test.each(['corosync.conf', '.'])(
   'the file is not tested if another user can write %s',
   async (name) => {
-    chmodSync(join(install(VALID, 'exit 0'), name), 0o777);
-    expect(await testCorosyncFiles()).toBeUndefined();
+    const path = join(install(VALID, 'exit 0'), name);
+    chmodSync(path, 0o777);
+    const corosyncTest = await testCorosyncFiles();
+    expect(corosyncTest).toEqual({
+      outcome: 'untrusted',
+      message: `${path} is writable by its group or by others`,
+    });
   },
 );
 

@@ -71,6 +71,11 @@ const cases: Readonly<
     { corosyncTest: { outcome: 'rejected', message: 'parse error' } },
   ],
   CorosyncTestTimeout: ['unknown', 'waits', { corosyncTest: { outcome: 'timeout' } }],
+  CorosyncFileUntrusted: [
+    'unknown',
+    'permanent',
+    { corosyncTest: { outcome: 'untrusted', message: '/srv does not belong to root' } },
+  ],
   KeyFileChanged: [
     'unknown',
     'permanent',
