@@ -40,3 +40,10 @@ test('it is if one node of the majority has rebooted, and the others have no exp
   await cluster.run('bootWithoutExporter 2, startExporter 2, poll 1, heal, 1 min');
   expect((await cluster.getIncidents(1)).join()).toContain('node1 was isolated');
 });
+
+test('it is if a node with quorum saw it leave, although the other one had rebooted', async () => {
+  const cluster = await SimulatedCluster.start(3);
+  await cluster.run('01:00, shutDown 2, 1 min, bootWithoutExporter 2');
+  await cluster.run('partition 1 | 2 3, startExporter 2, poll 1, heal, 1 min');
+  expect((await cluster.getIncidents(1)).join()).toContain('node1 was isolated');
+});

@@ -272,7 +272,7 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   }
 
   const othersKeptQuorum =
-    !haveOthersRebooted(gap, rings) &&
+    (outage.wasSeenByPrimary || !haveOthersRebooted(gap, rings)) &&
     rings
       .slice(lastRing.index, firstRingWithout.index)
       .every((ring) => ring.quorate || ring.members.includes(nodeId));
