@@ -112,8 +112,8 @@ const createSwitchFailure = (
         expectDelivery(cluster, QUORUM_LOST, 45 + DELIVERY_SECONDS),
         waitSeconds(WATCHDOG_SECONDS).then(() => cutPower(cluster.site, ...armed)),
       ]);
-      // The earlier release has no gauge for its watchdog.
-      checkDeliveredTexts(cluster, QUORUM_LOST, release === 'current' ? armed : []);
+      // 2.0.0 has no gauge for its watchdog.
+      checkDeliveredTexts(cluster, QUORUM_LOST, release === '2.0.0' ? [] : armed);
     }),
 });
 
