@@ -1,5 +1,11 @@
 import { execFile } from 'node:child_process';
-import { mkdtempDisposable, readFile, symlink, writeFile } from 'node:fs/promises';
+import {
+  mkdtempDisposable,
+  readFile,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { COROSYNC_CONF_PATH } from '../collectors/corosync/checks/commands.ts';
@@ -28,14 +34,8 @@ export async function testCorosyncFiles(
   if (process.geteuid?.() !== 0) return undefined;
   const path = await new ConfigPathFinder('/', { verifiesProgram: true }).find();
   if (path === undefined) return undefined;
-  // A user's process can pose as Corosync between two reads of /proc, and so choose the path.
-  try {
-    const message = path !== COROSYNC_CONF_PATH && (await explainForeignControl(path));
-    if (message) return { outcome: 'untrusted', message };
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    return { outcome: 'rejected', message: `cannot read ${path}: ${code ?? message}` };
-  }
+  const refusal = path !== COROSYNC_CONF_PATH && (await refuseUntrustedFile(path));
+  if (refusal) return (await runCorosync(['-v'], timeoutMs)) && refusal;
   // Latin-1 preserves every byte. Corosync itself reports a file that it cannot read.
   const text = await readFile(path, 'latin1').catch(() => '');
   const result =
@@ -46,6 +46,22 @@ export async function testCorosyncFiles(
   return conflict
     ? { outcome: 'rejected', message: describeQuorumConflict(conflict) }
     : result;
+}
+
+/** A user's process can pose as Corosync between two reads of /proc, and so choose the path. */
+async function refuseUntrustedFile(
+  path: string,
+): Promise<CorosyncTestResult | undefined> {
+  try {
+    const message = await explainForeignControl(path);
+    if (message) return { outcome: 'untrusted', message };
+    // Opening a device can have effects. It arms a watchdog, for example.
+    if ((await stat(path)).isFile()) return undefined;
+    return { outcome: 'untrusted', message: `${path} is not a regular file` };
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    return { outcome: 'rejected', message: `cannot read ${path}: ${code ?? message}` };
+  }
 }
 
 /** Tests a copy of corosync.conf, so that no exit appears in the log of the running Corosync. */
@@ -78,12 +94,17 @@ function redirectLogToStderr(text: string): string {
   return usesDefault ? `${edited}\nlogging {\nto_syslog: no\n}\n` : edited;
 }
 
-/** Resolves to undefined without the program, or if it lacks the option -c, as Corosync 2 does. */
-function runTest(
+const runTest = (
   path: string,
   timeoutMs: number,
+): Promise<CorosyncTestResult | undefined> =>
+  runCorosync(path === COROSYNC_CONF_PATH ? ['-t'] : ['-t', '-c', path], timeoutMs);
+
+/** Resolves to undefined without the program, or if it lacks an option, as Corosync 2 lacks -c. */
+function runCorosync(
+  args: readonly string[],
+  timeoutMs: number,
 ): Promise<CorosyncTestResult | undefined> {
-  const args = path === COROSYNC_CONF_PATH ? ['-t'] : ['-t', '-c', path];
   const options = {
     timeout: timeoutMs,
     killSignal: 'SIGKILL',

@@ -21,6 +21,9 @@ export async function explainForeignControl(
   for (let name = names.shift(); name !== undefined; name = names.shift()) {
     // `directory` contains no link, so `..` can be resolved as text.
     const current = join(directory, name);
+    // Its files belong to root while a user runs a setuid program, and its links can lead elsewhere
+    // than their text says.
+    if (current === '/proc') return '/proc shows what the user of a process has chosen';
     const [entry, parent] = await Promise.all([
       lstat(current),
       lstat(dirname(current)),

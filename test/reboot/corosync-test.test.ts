@@ -1,3 +1,4 @@
+import { execFile } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -5,6 +6,7 @@ import { ConfigPathFinder } from '../../exporter/collectors/corosync/config/conf
 import { testCorosyncFiles } from '../../exporter/reboot/corosync-test.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
+vi.mock(import('node:child_process'), { spy: true });
 // Any user can run these tests, so that user's files count as root's.
 vi.mock(import('../../exporter/util/root-only.ts'), async (importOriginal) => {
   const { explainForeignControl } = await importOriginal();
@@ -130,4 +132,22 @@ test('a missing file is rejected without a test, before another user can create 
   const file = join(install(VALID, 'exit 0'), 'corosync.conf');
   rmSync(file);
   expect(await testCorosyncFiles()).toEqual(rejected(`cannot read ${file}: ENOENT`));
+});
+
+test.each([
+  ['/proc/1/cmdline', '/proc shows what the user of a process has chosen'],
+  ['/proc/1/root/etc/passwd', '/proc shows what the user of a process has chosen'],
+  ['/etc', '/etc is not a regular file'],
+])('%s is not tested', async (path, message) => {
+  install(VALID, 'exit 0');
+  vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(path);
+  expect(await testCorosyncFiles()).toEqual({ outcome: 'untrusted', message });
+});
+
+test("without the program, a file that only Corosync's host has is not called missing", async () => {
+  rmSync(install(VALID, 'exit 0'), { recursive: true });
+  vi.mocked(execFile).mockImplementationOnce((_, ...rest) =>
+    execFile('/missing/corosync', ...rest),
+  );
+  expect(await testCorosyncFiles()).toBeUndefined();
 });
