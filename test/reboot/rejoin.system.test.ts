@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
@@ -84,6 +84,20 @@ test.each([
   lab.node(2).configure(() => original);
   expect(answer).toMatch(new RegExp(`^1 .*would not start.*${error}`));
   await expect.poll(() => ask()).toMatch(APPROVAL);
+});
+
+test('a file outside the default path is tested only if root alone can change it', async () => {
+  const node = lab.node(2);
+  await node.stop();
+  await node.start('-c', node.configFile);
+  devices[1] = startQdevice(lab, 2);
+  await expect.poll(() => ask()).toMatch(APPROVAL);
+  chmodSync(node.configFile, 0o664);
+  const answer = await ask();
+  chmodSync(node.configFile, 0o644);
+  expect(answer).toMatch(/^1 .*corosync.conf is writable.*Let only root change/s);
+  expect(await ask()).toMatch(APPROVAL);
+  expect(await ask()).not.toContain('corosync -t');
 });
 
 test('a changed key file is noticed at once, and until a reload has read it', async () => {
