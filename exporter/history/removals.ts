@@ -20,7 +20,10 @@ import type { Node } from '../model/node.ts';
 import { bootId } from './clocks/clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from './clocks/clock-offset.ts';
 import type { DerivedMembershipEvents } from './explaining/derive-events.ts';
-import { createRingHasMemberPredicate } from './explaining/rings.ts';
+import {
+  createRingHasMemberPredicate,
+  type ReconstructedRing,
+} from './explaining/rings.ts';
 
 /** How long after the start of Corosync an exporter can still have the previous nodelist. */
 const NODELIST_DELAY_MS = 30_000;
@@ -222,9 +225,10 @@ export function withdrawUnconfirmedClaims(
     ({ missedDuring }) => missedDuring?.lastRingId,
   );
   const lastSharedRing = derived.rings.find(
-    ({ id, records }) =>
+    ({ id, index, records }) =>
       ringIds.includes(id) &&
-      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)),
+      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)) &&
+      !haveAllPeersReported(derived.rings.slice(0, index + 1), removals, localNode),
   );
   if (lastSharedRing === undefined) return derived;
   const isUnconfirmed = ({ time }: ClusterEvent): boolean =>
@@ -242,6 +246,22 @@ export function withdrawUnconfirmedClaims(
       : event,
   );
   return { ...derived, departures, quorumChanges };
+}
+
+/** Whether each remaining peer has sent the end of its last ring among these. It may have left early. */
+function haveAllPeersReported(
+  rings: readonly ReconstructedRing[],
+  removals: Removals,
+  localNode: Node,
+): boolean {
+  const peerIds = [...new Set(rings.flatMap(({ members }) => members))].filter(
+    (id) => id !== localNode.id && !removals.has(id),
+  );
+  const hasReported = (id: number): boolean | undefined =>
+    rings
+      .findLast(createRingHasMemberPredicate(id))
+      ?.records.some((each) => each.nodeId === id && hasEnded(each));
+  return peerIds.length > 0 && peerIds.every(hasReported);
 }
 
 /** Whether a node was seen to leave unannounced, or has itself reported the end of its boot. */

@@ -1,4 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 // The nodelist changes while the evidence about an absence is still on another node.
@@ -98,6 +99,22 @@ test.for([
     expect(cluster.machine(1).log.join()).not.toContain('crashed');
   },
 );
+
+test('a successor does not change a loss of quorum about which every remaining peer has reported', async () => {
+  const cluster = await play(
+    3,
+    'shutDown 1, 1 s, shutDown 3, 1 s, shutDown 2, removeNode 3, boot 1 2, 30 s',
+  );
+  const listQuorumEvents = async () =>
+    (await cluster.readState(2)).events.flatMap((event) =>
+      event.kind === 'quorum' ? describeEvent(event)[0] : [],
+    );
+  const before = await listQuorumEvents();
+  expect(before).toContain('Quorum lost');
+  await cluster.run('listNode 3 fresh, reinstall 3, boot 3');
+  expect(cluster.machine(2).store?.hasClosedRecords).toBe(true);
+  expect(await listQuorumEvents()).toEqual(before);
+});
 
 test.for([
   [
