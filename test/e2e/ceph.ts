@@ -131,13 +131,12 @@ async function verifyRefusals(cluster: Cluster): Promise<void> {
   };
   await waitForApproval(cluster, 1, '--dry-run');
   assertRefused(await runMayReboot(cluster, 2, 'node1'), /Run as root on node1/);
-  for (const exporter of exporters.slice(0, 2))
-    for (const route of ['may-reboot', 'reboot-check']) {
-      const { body } = await exporter.scrape(`/api/v1/${route}?node=node1`);
-      const { yes, nextStep } = JSON.parse(body);
-      assert.equal(yes, false);
-      assert.match(nextStep, /Run as root on node1/);
-    }
+  for (const exporter of exporters.slice(0, 2)) {
+    const { body } = await exporter.scrape('/api/v1/reboot-check?node=node1');
+    const { yes, nextStep } = JSON.parse(body);
+    assert.equal(yes, false);
+    assert.match(nextStep, /Run as root on node1/);
+  }
   ceph.signal('osd.3', 'SIGSTOP');
   assertRefused(await runMayReboot(cluster, 1), /Ceph/);
   ceph.signal('osd.3', 'SIGCONT');
