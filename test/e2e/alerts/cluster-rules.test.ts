@@ -182,7 +182,7 @@ const CASES: readonly Case[] = [
   { name: 'a node is stopped', nodes: [crashed, missesNode1, missesNode1], alerts: {} },
   { name: 'an isolated node is reset', nodes: [until(60, inquorate, until(330, poweredOff, healthy)), majority, majority].map((node) => until(330, node, healthy)), alerts: { [ISOLATED]: [30, 210], CorosyncExporterDown: [210, 330] } },
   { name: 'the only reporter of a fault stops answering', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], alerts: { DrbdBlocked: [15, 225], CorosyncExporterDown: [210] } },
-  { name: 'the only reporter of a fault stops answering, with one scrape a minute', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], intervalSeconds: 60, alerts: { DrbdBlocked: [45, 225], CorosyncExporterDown: [195] } },
+  { name: 'the only reporter of a fault stops answering, with one scrape a minute', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], intervalSeconds: 60, alerts: { DrbdBlocked: [45, 210], CorosyncExporterDown: [195] } },
   { name: 'the only reporter of a fault reboots with the lock', nodes: [until(60, blockedReplica, poweredOff), showsLockOfNode1, showsLockOfNode1], alerts: { DrbdBlocked: [15, 225] } },
   { name: 'a node reboots a minute after its fault has ended', nodes: [until(30, blockedReplica, until(90, healthy, until(330, poweredOff, healthy))), healthy, healthy], alerts: { DrbdBlocked: [15, 195] } },
   { name: 'a node that is usually off joins without its exporter', nodes: [poweredOff, ...[2, 3].map(() => until(60, sparesNode1([2, 3]), sparesNode1(ALL)))], alerts: { CorosyncExporterDown: [360] } },
@@ -258,9 +258,11 @@ function testCases(cases: readonly Case[]): void {
     );
     // All series of a test share one time step.
     const gap = ' _'.repeat(intervalSeconds / 15 - 1);
+    // A scrape must not fall on an evaluation: only Prometheus 2 includes the start of a range.
+    const shift = gap && '_ ';
     return input_series.map(({ series, values }) => ({
       series,
-      values: values.replace(/\S+/g, `$&${gap}`),
+      values: values.replace(/\S+/g, `$&${gap}`).slice(shift.length),
     }));
   });
   const expectTimes = (aggregation: 'min' | 'max', index: 0 | 1) => ({
