@@ -248,7 +248,7 @@ export function withdrawUnconfirmedClaims(
   return { ...derived, departures, quorumChanges };
 }
 
-/** Whether each remaining peer has sent the end of its last ring among these. It may have left early. */
+/** Whether each remaining peer has sent the end of its last ring among these rings. */
 function haveAllPeersReported(
   rings: readonly ReconstructedRing[],
   removals: Removals,
