@@ -225,10 +225,9 @@ export function withdrawUnconfirmedClaims(
     ({ missedDuring }) => missedDuring?.lastRingId,
   );
   const lastSharedRing = derived.rings.find(
-    ({ id, index, records }) =>
+    ({ id, records }) =>
       ringIds.includes(id) &&
-      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)) &&
-      !haveAllPeersReported(derived.rings.slice(0, index + 1), removals, localNode),
+      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)),
   );
   if (lastSharedRing === undefined) return derived;
   const isUnconfirmed = ({ time }: ClusterEvent): boolean =>
@@ -240,6 +239,9 @@ export function withdrawUnconfirmedClaims(
     const { id, time, until, node, resources } = event;
     return { id, time, until, resources, kind: 'membership', joined: [], left: [node] };
   });
+  const earlierRings = derived.rings.slice(0, lastSharedRing.index + 1);
+  if (canPeersConfirmQuorumLoss(earlierRings, removals, localNode))
+    return { ...derived, departures };
   const quorumChanges = derived.quorumChanges.map((event) =>
     event.kind === 'quorum' && !event.quorate && isUnconfirmed(event)
       ? { ...event, from: { id: localNode.id, name: localNode.name, time: event.time } }
@@ -248,8 +250,11 @@ export function withdrawUnconfirmedClaims(
   return { ...derived, departures, quorumChanges };
 }
 
-/** Whether each remaining peer has sent the end of its last ring among these rings. */
-function haveAllPeersReported(
+/**
+ * Whether each remaining peer has sent the end of its last ring among these rings, and the removed
+ * nodes were too few to keep quorum on their own.
+ */
+function canPeersConfirmQuorumLoss(
   rings: readonly ReconstructedRing[],
   removals: Removals,
   localNode: Node,
@@ -261,7 +266,7 @@ function haveAllPeersReported(
     rings
       .findLast(createRingHasMemberPredicate(id))
       ?.records.some((each) => each.nodeId === id && hasEnded(each));
-  return peerIds.length > 0 && peerIds.every(hasReported);
+  return peerIds.length >= removals.size && peerIds.every(hasReported);
 }
 
 /** Whether a node was seen to leave unannounced, or has itself reported the end of its boot. */

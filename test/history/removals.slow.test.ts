@@ -23,6 +23,11 @@ const readFailures = async (cluster: SimulatedCluster, id: number) =>
       .map(({ node, failures }) => [node.name, failures]),
   );
 
+const listQuorumEvents = async (cluster: SimulatedCluster, id: number) =>
+  (await cluster.readState(id)).events.flatMap((event) =>
+    event.kind === 'quorum' ? describeEvent(event)[0] : [],
+  );
+
 test.for([
   {
     title: 'a power failure is listed although a dead node is deleted before the start',
@@ -105,15 +110,31 @@ test('a successor does not change a loss of quorum about which every remaining p
     3,
     'shutDown 1, 1 s, shutDown 3, 1 s, shutDown 2, removeNode 3, boot 1 2, 30 s',
   );
-  const listQuorumEvents = async () =>
-    (await cluster.readState(2)).events.flatMap((event) =>
-      event.kind === 'quorum' ? describeEvent(event)[0] : [],
-    );
-  const before = await listQuorumEvents();
+  const before = await listQuorumEvents(cluster, 2);
   expect(before).toContain('Quorum lost');
   await cluster.run('listNode 3 fresh, reinstall 3, boot 3');
   expect(cluster.machine(2).store?.hasClosedRecords).toBe(true);
-  expect(await listQuorumEvents()).toEqual(before);
+  expect(await listQuorumEvents(cluster, 2)).toEqual(before);
+});
+
+test('a peer that left earlier confirms no crash of the local node', async () => {
+  const cluster = await play(
+    3,
+    'shutDown 2, 5 min, stopExporter 1, 2 min, shutDown 1, 1 min, shutDown 3, removeNode 3, boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3',
+  );
+  const incidents = (await cluster.getIncidents(1)).join();
+  expect(incidents).toContain('node1 left');
+  expect(incidents).not.toContain('crashed');
+});
+
+test('the cluster has not lost quorum if the removed nodes may have kept it', async () => {
+  const cluster = await play(
+    5,
+    'shutDown 2, 5 min, partition 1 2 | 3 4 5, 5 min, shutDown 1, 02:00, shutDown 3 4 5, heal, removeNode 5, removeNode 4, removeNode 3, boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3',
+  );
+  const events = await listQuorumEvents(cluster, 1);
+  expect(events).toContain('node1 lost quorum');
+  expect(events).not.toContain('Quorum lost');
 });
 
 test.for([
