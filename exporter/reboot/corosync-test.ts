@@ -74,8 +74,8 @@ async function testSilentCopy(
   const directory = temporary.path;
   const copy = join(directory, 'corosync.conf');
   await writeFile(copy, redirectLogToStderr(text), 'latin1');
-  // Corosync looks for this directory beside the file.
-  await symlink(join(dirname(path), 'uidgid.d'), join(directory, 'uidgid.d'));
+  // Corosync looks for this directory beside the file. `join` would resolve `..` as text.
+  await symlink(`${dirname(path)}/uidgid.d`, join(directory, 'uidgid.d'));
   const result = await runTest(copy, timeoutMs);
   return result?.outcome === 'rejected'
     ? {

@@ -1,5 +1,13 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ConfigPathFinder } from '../../exporter/collectors/corosync/config/config-path.ts';
@@ -107,6 +115,17 @@ test('the copy is deleted, because it can contain the key', async () => {
   vi.stubEnv('TMPDIR', directory);
   await testCorosyncFiles();
   expect(readdirSync(directory)).toEqual(['corosync', 'corosync.conf']);
+});
+
+test('the copy gets the uidgid.d beside the file, also if `..` follows a link in its path', async () => {
+  const directory = install(VALID, '[ -d "$(dirname "$3")/uidgid.d" ]');
+  mkdirSync(join(directory, 'uidgid.d'));
+  const link = join(mkdtempSync(join(tempDir, 'other-')), 'link');
+  symlinkSync(join(directory, 'uidgid.d'), link);
+  vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(
+    `${link}/../corosync.conf`,
+  );
+  expect(await testCorosyncFiles()).toEqual({ outcome: 'accepted' });
 });
 
 test('a file at an unknown path is not tested', async () => {
