@@ -32,7 +32,7 @@ export const corosyncTestBlocker: ExporterRebootBlocker = {
           reason: `It is unknown whether Corosync would start again on ${name}. Its corosync.conf was not tested, because ${corosyncTest.message}.`,
           permanent: true,
           nextStep:
-            'Let only root change corosync.conf and its directories, and ask again.',
+            'Make sure that corosync.conf is a regular file, and that only root can change it and its directories. Then ask again.',
           unproven: [`whether Corosync would start on ${name}`],
         };
       case 'timeout':

@@ -95,7 +95,7 @@ test('a file outside the default path is tested only if root alone can change it
   chmodSync(node.configFile, 0o664);
   const answer = await ask();
   chmodSync(node.configFile, 0o644);
-  expect(answer).toMatch(/^1 .*corosync.conf is writable.*Let only root change/s);
+  expect(answer).toMatch(/^1 .*corosync.conf is writable.*only root can change/s);
   expect(await ask()).toMatch(APPROVAL);
   expect(await ask()).not.toContain('corosync -t');
 });
