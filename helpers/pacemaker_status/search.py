@@ -63,8 +63,9 @@ class CauseSearch:
         subjects = self.list_resources_to_explain()
         unrepaired = group_by_subject(self.simulate_repairs([], *self.failure_options) if subjects else [])
         unavailable = [each for each in subjects if not self.is_serving_after(each, unrepaired.get(each, []))]
+        starting = {*subjects} - {*unavailable}
         if not self.failed_node:
-            yield from self.explain_pending_starts(sorted({*subjects} - {*unavailable}))
+            yield from self.explain_pending_starts(sorted(starting))
 
         self.cpu_deadline_seconds = used_cpu_seconds() + CPU_LIMIT_SECONDS
         required: RequiredRepairs = {}
@@ -74,7 +75,7 @@ class CauseSearch:
         with suppress(TimeoutError):
             required = self.find_required_repairs(unavailable)
             if not self.failed_node:
-                findings += self.find_missing_instances()
+                findings += self.find_missing_instances(starting)
                 findings += self.find_restarts_on_rejoin()
             for repairs in self.select_repairs_with_effects(required):
                 effects[repairs] = describe_actions(self.simulate_repairs(repairs))
@@ -239,12 +240,19 @@ class CauseSearch:
                 if (node, action.subject) in self.placement.unmanaged and action.kind in ('Start', 'Promote'):
                     yield Element('twin', resource=action.subject, node=node, other=action.node)
 
-    def find_missing_instances(self) -> Iterator[Element]:
-        """Yields clone instances that are stopped only because of a failure, or unpromoted only because of their score."""
-        for cause_kind, list_gains in (('failed', self.list_added_instances), ('unfit', list_added_promotions)):
+    def find_missing_instances(self, starting: Set[str]) -> Iterator[Element]:
+        """Yields clone instances that are stopped only because of a failure, or unpromoted only because of their score.
+
+        The resources in `starting` are about to serve. They can lack an instance, but their first promotion adds nothing.
+        """
+        serving = {resource for resource, nodes in self.placement.serving_nodes.items() if nodes} | self.placement.stopping
+        for cause_kind, list_gains, resources in (
+            ('failed', self.list_added_instances, serving | starting),
+            ('unfit', list_added_promotions, serving),
+        ):
             repairs = [index for index, repair in enumerate(self.repairs) if repair.kind == cause_kind]
             for action in list_gains(self.simulate_repairs(repairs) if repairs else []):
-                if not self.placement.serving_nodes.get(action.subject) and action.subject not in self.placement.stopping:
+                if action.subject not in resources:
                     continue
                 # A repair can renumber the instances.
                 if action._replace(instance='') not in [each._replace(instance='') for each in self.simulate_repairs([])]:

@@ -252,6 +252,28 @@ test('a lost instance stays reported while the only other one is about to stop',
   );
 });
 
+test('a lost instance stays reported while another one is about to be promoted', () => {
+  const cluster = new Scheduler({
+    nodes: 3,
+    resources: clone('db-clone', database, { promotable: 'true' }),
+    attributes: { 1: { 'master-db': 30 }, 2: { 'master-db': 20 } },
+    constraints:
+      ban('db-clone', 'node1', 'Promoted') + ban('db-clone', 'node2', 'Promoted'),
+  });
+  cluster.exceedFailCount('db', 'node3');
+  cluster.settle();
+  cluster.runCommand('crm_resource --clear --resource db-clone');
+  expect(
+    cluster
+      .assess()
+      .problems.map(formatIdentity)
+      .filter((each) => each.includes(' db')),
+  ).toEqual([
+    'PacemakerCloneDegraded/stopped db node3',
+    'PacemakerResourceStarting/starting db',
+  ]);
+});
+
 test.each([
   ['demote', 2],
   ['demote', 3],
