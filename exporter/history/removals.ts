@@ -225,9 +225,10 @@ export function withdrawUnconfirmedClaims(
     ({ missedDuring }) => missedDuring?.lastRingId,
   );
   const lastSharedRing = derived.rings.find(
-    ({ id, records }) =>
+    ({ id, index, records }) =>
       ringIds.includes(id) &&
-      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)),
+      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)) &&
+      !haveEnoughPeersReported(derived.rings.slice(0, index + 1), removals, localNode),
   );
   if (lastSharedRing === undefined) return derived;
   const isUnconfirmed = ({ time }: ClusterEvent): boolean =>
@@ -239,9 +240,6 @@ export function withdrawUnconfirmedClaims(
     const { id, time, until, node, resources } = event;
     return { id, time, until, resources, kind: 'membership', joined: [], left: [node] };
   });
-  const earlierRings = derived.rings.slice(0, lastSharedRing.index + 1);
-  if (canPeersConfirmQuorumLoss(earlierRings, removals, localNode))
-    return { ...derived, departures };
   const quorumChanges = derived.quorumChanges.map((event) =>
     event.kind === 'quorum' && !event.quorate && isUnconfirmed(event)
       ? { ...event, from: { id: localNode.id, name: localNode.name, time: event.time } }
@@ -254,7 +252,7 @@ export function withdrawUnconfirmedClaims(
  * Whether each remaining peer has sent the end of its last ring among these rings, and the removed
  * nodes were too few to keep quorum on their own.
  */
-function canPeersConfirmQuorumLoss(
+function haveEnoughPeersReported(
   rings: readonly ReconstructedRing[],
   removals: Removals,
   localNode: Node,

@@ -117,14 +117,12 @@ test('a successor does not change a loss of quorum about which every remaining p
   expect(await listQuorumEvents(cluster, 2)).toEqual(before);
 });
 
-test('a peer that left earlier confirms no crash of the local node', async () => {
+test('a crash while the local exporter was running stays listed, although its witness is replaced', async () => {
   const cluster = await play(
     3,
-    'shutDown 2, 5 min, stopExporter 1, 2 min, shutDown 1, 1 min, shutDown 3, removeNode 3, boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3',
+    'shutDown 2, 5 min, crash 1, 1 min, shutDown 3, removeNode 3, boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3',
   );
-  const incidents = (await cluster.getIncidents(1)).join();
-  expect(incidents).toContain('node1 left');
-  expect(incidents).not.toContain('crashed');
+  expect(await cluster.getIncidents(1)).toEqual(['01:04 node1 crashed, node3 left']);
 });
 
 test('the cluster has not lost quorum if the removed nodes may have kept it', async () => {
