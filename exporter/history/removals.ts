@@ -224,48 +224,66 @@ export function withdrawUnconfirmedClaims(
   const ringIds = [...removals.values()].map(
     ({ missedDuring }) => missedDuring?.lastRingId,
   );
-  const lastSharedRing = derived.rings.find(
-    ({ id, index, records }) =>
+  const lastSharedRings = derived.rings.filter(
+    ({ id, records }) =>
       ringIds.includes(id) &&
-      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)) &&
-      !haveEnoughPeersReported(derived.rings.slice(0, index + 1), removals, localNode),
+      !records.some((each) => !isRecordedByLocalNode(each) && hasEnded(each)),
   );
-  if (lastSharedRing === undefined) return derived;
-  const isUnconfirmed = ({ time }: ClusterEvent): boolean =>
-    time > lastSharedRing.startedAt;
+  const findStart = (
+    lacksEvidence: (rings: readonly ReconstructedRing[]) => boolean,
+  ): number =>
+    lastSharedRings.find(({ index }) =>
+      lacksEvidence(derived.rings.slice(0, index + 1)),
+    )?.startedAt ?? Infinity;
+  const unreportedSince = findStart(
+    (rings) => !haveAllPeersReported(rings, removals, localNode),
+  );
+  const quorumUnknownSince = Math.min(
+    unreportedSince,
+    findStart((rings) => wereRemovedNodesMajority(rings, removals)),
+  );
   const departures = derived.departures.map((event): NodeDepartureEvent => {
     const isOwnFailure = isNodeFailure(event) && event.node.id === localNode.id;
-    if (!isOwnFailure || !isUnconfirmed(event) || event.ring !== undefined)
+    if (!isOwnFailure || event.time <= unreportedSince || event.ring !== undefined)
       return event;
     const { id, time, until, node, resources } = event;
     return { id, time, until, resources, kind: 'membership', joined: [], left: [node] };
   });
   const quorumChanges = derived.quorumChanges.map((event) =>
-    event.kind === 'quorum' && !event.quorate && isUnconfirmed(event)
+    event.kind === 'quorum' && !event.quorate && event.time > quorumUnknownSince
       ? { ...event, from: { id: localNode.id, name: localNode.name, time: event.time } }
       : event,
   );
   return { ...derived, departures, quorumChanges };
 }
 
-/**
- * Whether each remaining peer has sent the end of its last ring among these rings, and the removed
- * nodes were too few to keep quorum on their own.
- */
-function haveEnoughPeersReported(
+/** Whether each remaining peer has sent the end of its last ring among these rings. */
+function haveAllPeersReported(
   rings: readonly ReconstructedRing[],
   removals: Removals,
   localNode: Node,
 ): boolean {
-  const peerIds = [...new Set(rings.flatMap(({ members }) => members))].filter(
+  const peerIds = [...collectMembers(rings)].filter(
     (id) => id !== localNode.id && !removals.has(id),
   );
   const hasReported = (id: number): boolean | undefined =>
     rings
       .findLast(createRingHasMemberPredicate(id))
       ?.records.some((each) => each.nodeId === id && hasEnded(each));
-  return peerIds.length >= removals.size && peerIds.every(hasReported);
+  return peerIds.length > 0 && peerIds.every(hasReported);
 }
+
+/** Whether the removed members of the last ring were enough to keep quorum, at one vote for each node. */
+function wereRemovedNodesMajority(
+  rings: readonly ReconstructedRing[],
+  removals: Removals,
+): boolean {
+  const removed = collectMembers(rings.slice(-1)).intersection(removals);
+  return 2 * removed.size > collectMembers(rings).union(removals).size;
+}
+
+const collectMembers = (rings: readonly ReconstructedRing[]): Set<number> =>
+  new Set(rings.flatMap(({ members }) => members));
 
 /** Whether a node was seen to leave unannounced, or has itself reported the end of its boot. */
 function wasObserved(

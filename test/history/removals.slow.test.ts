@@ -8,6 +8,7 @@ afterEach(() => vi.useRealTimers());
 
 const RESET_AND_REMOVAL =
   'shutDown 5, 02:00, partition 1 2 4 | 3, 10 s, crash 3, heal, removeNode 5';
+const REPLACE_NODE3 = 'boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3';
 
 async function play(size: number, script: string): Promise<SimulatedCluster> {
   const cluster = await SimulatedCluster.start(size);
@@ -120,7 +121,7 @@ test('a successor does not change a loss of quorum about which every remaining p
 test('a crash while the local exporter was running stays listed, although its witness is replaced', async () => {
   const cluster = await play(
     3,
-    'shutDown 2, 5 min, crash 1, 1 min, shutDown 3, removeNode 3, boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3',
+    `shutDown 2, 5 min, crash 1, 1 min, shutDown 3, removeNode 3, ${REPLACE_NODE3}`,
   );
   expect(await cluster.getIncidents(1)).toEqual(['01:04 node1 crashed, node3 left']);
 });
@@ -128,11 +129,29 @@ test('a crash while the local exporter was running stays listed, although its wi
 test('the cluster has not lost quorum if the removed nodes may have kept it', async () => {
   const cluster = await play(
     5,
-    'shutDown 2, 5 min, partition 1 2 | 3 4 5, 5 min, shutDown 1, 02:00, shutDown 3 4 5, heal, removeNode 5, removeNode 4, removeNode 3, boot 1 2, 30 s, listNode 3 fresh, reinstall 3, boot 3',
+    `shutDown 2, 5 min, partition 1 2 | 3 4 5, 5 min, shutDown 1, 02:00, shutDown 3 4 5, heal, removeNode 5, removeNode 4, removeNode 3, ${REPLACE_NODE3}`,
   );
   const events = await listQuorumEvents(cluster, 1);
   expect(events).toContain('node1 lost quorum');
   expect(events).not.toContain('Quorum lost');
+});
+
+test('the cluster has lost quorum if the removed nodes were too few to keep it', async () => {
+  const cluster = await play(
+    4,
+    `shutDown 2, 5 min, crash 3 4, 5 min, shutDown 1, removeNode 4, removeNode 3, ${REPLACE_NODE3}`,
+  );
+  expect(await listQuorumEvents(cluster, 1)).toContain('Quorum lost');
+});
+
+test('a crash of the local node stays listed, although a majority is removed', async () => {
+  const cluster = await play(
+    5,
+    `shutDown 2, 5 min, crash 1 3 4 5, removeNode 5, removeNode 4, removeNode 3, ${REPLACE_NODE3}`,
+  );
+  expect(await cluster.getIncidents(1)).toContainEqual(
+    expect.stringContaining('node1 crashed'),
+  );
 });
 
 test.for([
