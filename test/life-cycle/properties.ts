@@ -164,7 +164,13 @@ export class PropertyChecker {
     const unlisted = [...this.#site.failures];
     for (const event of await this.#readDepartures(observer)) {
       if (!isFailure(event)) continue;
-      const index = unlisted.findIndex((failure) => isEventOfFailure(event, failure));
+      // A machine that joins after a removal knows only the ID of the removed node.
+      const index = unlisted.findIndex(
+        (failure) =>
+          isEventOfFailure(event, failure) ||
+          (!failure.witnesses.has(observer.machine) &&
+            isEventOfFailure(event, { ...failure, name: `${failure.id}` })),
+      );
       if (index < 0) findings.push(`lists a failure of ${event.node} too many`);
       else unlisted.splice(index, 1);
     }

@@ -33,6 +33,7 @@ export interface Member {
 /** A loss of power that the test has caused. */
 export interface Failure {
   readonly machine: Machine;
+  readonly id: number;
   readonly name: string;
   readonly time: number;
   /** The machines that must list it from now on, each with the process that must count it. */
@@ -155,9 +156,9 @@ export class Site {
     machine.host.reboot();
   }
 
-  async cutPower({ machine, name }: Member): Promise<Failure> {
+  async cutPower({ machine, id, name }: Member): Promise<Failure> {
     const { host } = machine;
-    const failure = { machine, name, time: Date.now(), witnesses: new Map() };
+    const failure = { machine, id, name, time: Date.now(), witnesses: new Map() };
     this.failures.push(failure);
     machine.failures += 1;
     // A Corosync that outlived the exporter would announce its exit.
